@@ -1,18 +1,16 @@
 /** The record, instances and agents of the cluster `etcd` in the local AWS. Each test begins without them. */
 
-import { randomUUID } from 'node:crypto';
 import type { OutgoingHttpHeaders, ServerResponse } from 'node:http';
 import { BatchWriteItemCommand, paginateScan, type WriteRequest } from '@aws-sdk/client-dynamodb';
 import { marshall, unmarshall } from '@aws-sdk/util-dynamodb';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, jest } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
-import type { CommandEnvelope } from '../../agent/protocol.ts';
 import type { LocalAws } from '../../infra/local/aws/localAws.ts';
 import { documents } from '../../infra/local/aws/wire/documents.ts';
-import { AwsError } from '../../infra/local/aws/wire/service.ts';
 import { listed } from '../../tasks/aws/pages.ts';
 import { quietAgent } from '../agent/description.ts';
 import { unstubVariables } from '../environment.ts';
+import { addAgent, answerCommands, envelopes, resetAgents } from '../fakes/agents.ts';
 import { fakeOnly } from '../fakes/time.ts';
 import { createGroup, openTasksAws, type TasksAws } from './localTasks.ts';
 
@@ -27,9 +25,8 @@ export const lock = { holder: execution, token: 5, purpose: 'RecoverCluster', ta
 
 export let localAws: LocalAws;
 /** What the agents have received, and the instances that EC2 has to terminate. */
-export let sent: { readonly commands: (CommandEnvelope & { instanceId: string })[]; readonly terminated: string[] };
+export const sent = { commands: envelopes, terminated: [] as string[] };
 const clusterTag = { 'etcd-appliance:cluster': 'etcd' };
-const agents = new Map<string, object>();
 const table = (name: string) => documents<object>(localAws.context.database, name);
 
 /** Registers the hooks of a test file. */
@@ -41,13 +38,16 @@ export function useLocalCluster(environment: Readonly<Record<string, string>> = 
     ({ localAws } = aws);
     localAws.services.wire.server.prependListener('request', (_, response) => withoutDate(response));
     localAws.services.autoscaling.updateGroup(createGroup(localAws, 0).name, { tags: clusterTag });
-    answerCommands();
+    answerCommands(localAws);
+    Object.assign(localAws.services.ec2.operations, {
+      TerminateInstances: ({ InstanceIds }: { InstanceIds: string[] }) => void sent.terminated.push(...InstanceIds),
+    });
   });
   afterAll(() => aws.close());
   beforeEach(async () => {
     fakeOnly(['Date'], Date.parse(now));
-    sent = { commands: [], terminated: [] };
-    agents.clear();
+    sent.terminated = [];
+    resetAgents();
     localAws.context.database.exec('DELETE FROM ec2_instances; DELETE FROM autoscaling_instances');
     await clearRecord();
   });
@@ -68,27 +68,6 @@ function withoutDate(response: ServerResponse): void {
   });
 }
 
-/** The instances have no processes. */
-function answerCommands(): void {
-  Object.assign(localAws.services.ssm.operations, {
-    SendCommand(input: { InstanceIds: [string]; Parameters: { payload: [string] } }) {
-      const [instanceId] = input.InstanceIds;
-      sent.commands.push({ instanceId, ...JSON.parse(atob(input.Parameters.payload[0])) });
-      if (agents.has(instanceId)) return { Command: { CommandId: randomUUID() } };
-      // Ends the time in which a task repeats its query.
-      jest.setSystemTime(Date.now() + 46_000);
-      throw new AwsError('InvalidInstanceId', 'not registered');
-    },
-    GetCommandInvocation({ InstanceId }: { InstanceId: string }) {
-      const entry = { outcome: { status: 'succeeded', result: agents.get(InstanceId) } };
-      return { Status: 'Success', StandardOutputContent: JSON.stringify({ accepted: true, entry }) };
-    },
-  });
-  Object.assign(localAws.services.ec2.operations, {
-    TerminateInstances: ({ InstanceIds }: { InstanceIds: string[] }) => void sent.terminated.push(...InstanceIds),
-  });
-}
-
 /** Adds an instance whose agent does not answer. */
 export function instance(instanceId: string, state = 'running', more: object = {}): void {
   const tags = { ...clusterTag, 'aws:autoscaling:groupName': 'etcd-etcd' };
@@ -106,14 +85,8 @@ export function instance(instanceId: string, state = 'running', more: object = {
 export function member(instanceId: string, description: object = {}, more: object = {}): void {
   instance(instanceId, 'running', more);
   const etcd = { ...quietAgent.etcd, version: latestPatch('3.5') };
-  agents.set(instanceId, {
-    ...quietAgent,
-    etcd,
-    answersReads: false,
-    seesNoLeader: true,
-    member: null,
-    ...description,
-  });
+  const describe = { ...quietAgent, etcd, answersReads: false, seesNoLeader: true, member: null, ...description };
+  addAgent(instanceId, { describe });
 }
 
 export function inGroup(...instanceIds: readonly string[]): void {

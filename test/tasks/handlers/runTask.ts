@@ -11,7 +11,7 @@ import { handler as rotationHandler } from '../../../tasks/rotation/index.ts';
 import type { TaskEvent } from '../../../tasks/shared/dispatch.ts';
 import { handler as tlsHandler } from '../../../tasks/tls/index.ts';
 import { handler as upgradeHandler } from '../../../tasks/upgrade/index.ts';
-import { commands, runCommand, setAgents } from '../../fakes/agents.ts';
+import { answerCommands, setAgents } from '../../fakes/agents.ts';
 import { pass, skipPauses } from '../../fakes/time.ts';
 import { type GitHub, useGitHub } from '../../releases/gitHub.ts';
 import { describedExecution, items, localAws, record, useLocalCluster } from '../localCluster.ts';
@@ -48,13 +48,16 @@ export function useObservedCluster(): void {
   beforeAll(async () => {
     allowShortIds();
     localAws.services.s3.store.createBucket('etcd-test');
+    const secondRegion = await localAws.region(second);
+    createGroup(secondRegion, 0);
+    answerCommands(secondRegion);
     for (const name of [home, second]) prepare(await localAws.region(name));
   });
   beforeEach(() => {
     // Every pause takes this long, so that a task gives up after a few queries of the agents.
     skipPauses(() => pass(21_000));
     process.env.REGIONS = home;
-    for (const list of [changes, commands, logged, races]) list.length = 0;
+    for (const list of [changes, logged, races]) list.length = 0;
     setGroup(three);
     setAgents();
     for (const version of ['3.5.34', '3.5.35', '3.5.36', '3.5.99', '3.6.17']) gitHub.publish(version);
@@ -73,16 +76,11 @@ function allowShortIds(): void {
 }
 
 function prepare(region: LocalRegion): void {
-  const { autoscaling, dynamodb, ssm, states } = region.services;
+  const { autoscaling, dynamodb, states } = region.services;
   regions.set(region.name, region);
   instanceTables.set(region.name, documents(region.context.database, 'autoscaling_instances'));
-  if (region.name !== home) createGroup(region, 0);
   const LifecycleTransition = 'autoscaling:EC2_INSTANCE_TERMINATING';
   autoscaling.putHook('etcd-etcd', { LifecycleHookName: 'leave', LifecycleTransition });
-  Object.assign(
-    ssm.operations,
-    runCommand((id) => instancesIn(region.name).get(id) !== null),
-  );
   const DescribeExecution = ({ executionArn = '' }) =>
     describedExecution(executionArn, executionArn.replace(/:own$/, ':RUNNING').split(':').at(-1));
   Object.assign(states.operations, { DescribeExecution });
