@@ -13,10 +13,8 @@ const reachesThreeSix = (hops: readonly Hop[]): boolean =>
 export function whyMembersWouldBeRejected({ surveys, lock }: UpgradeFacts, hops: readonly Hop[]): string | null {
   const marked = [...new Set(surveys.flatMap(({ survey }) => survey?.markedAsRemoved ?? []))];
   if (marked.length === 0 || !reachesThreeSix(hops)) return null;
-  const action = surveys.some(({ survey }) => parseMinor(survey?.description.etcd.version ?? null) === '3.6')
-    ? 'rollBack'
-    : 'abandon';
-  const unlock = lock?.holder === undefined ? '' : `start RollingUpgrade with {"action": "${action}"}, then `;
+  // The refusal of a halted upgrade ends with its ways out (haltFacts.ts).
+  const unlock = lock?.holder === undefined ? '' : 'once the lock is free and no member runs 3.6, ';
   return `etcd's database wrongly marks ${marked.join(', ')} as removed, so etcd 3.6 would reject them. Replace the members first: ${unlock}start RotateInstances with {"reason": "marked as removed"}, and upgrade afterwards`;
 }
 

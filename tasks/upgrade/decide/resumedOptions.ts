@@ -6,7 +6,7 @@ import type { UpgradeFacts } from './upgradeFacts.ts';
 /** Returns why the plan contradicts the request; null if it does not. */
 export function whyOptionIsRefused({ named = [], v2Keys }: CheckedUpgrade, hops: readonly Hop[]): string | null {
   if (!named.includes('v2Keys') || v2Keys !== 'keep' || !hops.some((hop) => hop.deletesV2Keys)) return null;
-  return 'the input has "v2Keys": "keep", but the halted upgrade deletes the v2 keys. To keep those that are left, start RollingUpgrade with {"action": "abandon"}';
+  return 'the input has "v2Keys": "keep", but the halted upgrade deletes the v2 keys. To keep those that are left, do not resume it';
 }
 
 /** Returns a warning for each option that does not apply. Scripts send such inputs, so they are not refused. */
