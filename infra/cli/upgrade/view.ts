@@ -1,8 +1,8 @@
 /** The plan and the outcome of `upgrade` on a terminal. */
 import { sizeText } from '#model/data/volumeSpace.ts';
-import { getHopFacts } from '#model/versions/hops.ts';
-import { compareVersions, type Minor, parseMinor } from '#model/versions/versions.ts';
+import { compareVersions } from '#model/versions/versions.ts';
 import { changesMinor, selectChanged } from '../../../tasks/upgrade/decide/hop.ts';
+import { canReturn } from '../../../tasks/upgrade/decide/wayBack.ts';
 import type { Gate, UpgradePlan } from '../../../tasks/upgrade/tasks.ts';
 import type { Typed } from '../operations/advice.ts';
 import { causeLines, failureResult } from '../operations/failure.ts';
@@ -98,15 +98,13 @@ function wayText(plan: UpgradePlan): string {
 }
 
 function undoOf(plan: UpgradePlan, typed: Typed): readonly string[] {
-  const { from, hops } = plan;
-  const upwards = hops.filter((hop) => changesMinor(hop) && hop.kind !== 'downgrade');
-  const [first] = upwards;
-  if (goesBack(plan) || first === undefined) return [typed('upgrade', '--to', from)];
+  const { from, to, hops } = plan;
+  if (goesBack(plan)) return [typed('upgrade', '--to', from)];
   // A downgrade needs a recent patch release. The one at the start may be too old.
-  if (upwards.every(({ to }) => getHopFacts(parseMinor(to) as Minor).downgrade !== undefined))
-    return [typed('upgrade', '--to', first.from)];
+  const old = hops.find(changesMinor)?.from ?? from;
+  if (canReturn({ from: old, to })) return [typed('upgrade', '--to', old)];
   return [
-    `etcd cannot be downgraded to ${parseMinor(from)}. Only a recovery goes back, without the later writes:`,
+    `etcd cannot be downgraded to ${from}. Only a recovery goes back, without the later writes:`,
     typed('recover', '--to', 'TIME'),
   ];
 }

@@ -89,7 +89,7 @@ function leaveEarlierChange(record: UpgradeRecord, running: string): WayOut | nu
 }
 
 /** Returns whether RollingUpgrade has a plan to the old release of a hop that every member has taken. */
-function canReturn({ from, to }: Releases): boolean {
+export function canReturn({ from, to }: Releases): boolean {
   // Only the releases decide that.
   const data = { bornAt: null, snapshotsCover: true, authEnabled: false, dataBytes: 0 };
   const v2 = { v2Keys: null, v2Api: false, deletesV2Keys: false };

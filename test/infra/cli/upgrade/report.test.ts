@@ -152,6 +152,8 @@ test.each([
   ['patch', '3.5.31', '3.5.36', 'upgrade --to 3.5.31'],
   ['minor', '3.5.36', '3.6.17', 'upgrade --to 3.5.36'],
   ['downgrade', '3.7.4', '3.6.17', 'upgrade --to 3.7.4'],
+  ['minor', '3.5.36', '3.7.4', 'upgrade --to 3.5.36'],
+  ['patch', '3.5.2', '3.5.36', 'recover --to TIME'],
   ['minor', '3.4.15', '3.5.36', 'recover --to TIME'],
 ] as const)('the way back of a %s from %s to %s is %s', (kind, from, to, command) => {
   const plan = planWith({ from, to, hops: [plainHop(kind, from, to)] });
