@@ -2,7 +2,7 @@
 
 import { warnOfClientEffects } from '#model/versions/clientEffects.ts';
 import { readSettings, readUpgrade } from '../aws/record.ts';
-import { listAlarmProblems, warnOfMissingData, warnOfShortWindow } from '../shared/decide/alarmStates.ts';
+import { listAlarmProblems, warnOfMissingData, warnOfShortWindow, warnOfSlowAlarms } from '../shared/decide/alarmStates.ts';
 import { readAlarmStates } from '../shared/readAlarmStates.ts';
 import type { MaintenanceFacts } from './decide/facts.ts';
 import { warnOfWaitingPatch } from './decide/facts.ts';
@@ -26,6 +26,7 @@ export async function checkPatch(facts: MaintenanceFacts, jobs: readonly Job[]):
       // Auth can be enabled by hand, which the settings do not show.
       ...warnOfClientEffects(facts.versions?.[0] ?? to, [to], true),
       ...warnOfMissingData(states?.withoutData),
+      ...(states ? warnOfSlowAlarms(states, alarmGate.bakeSeconds) : []),
       ...warnOfShortWindow(alarmGate, facts.instances.length),
     ],
   };
