@@ -7,7 +7,7 @@ import { handler as restoreGroup } from '../rotation/restoreGroup.ts';
 import { explain, namesStop } from '../shared/decide/explanation.ts';
 import { resumeRebalancing } from '../shared/rebalancing.ts';
 import { freeLock } from '../shared/underLock.ts';
-import { recordLateAlarm } from '../upgrade/alarmGate.ts';
+import { recordLateAlarm, recordLateCrash } from '../upgrade/alarmGate.ts';
 import { finishUpgrade } from '../upgrade/steps.ts';
 import { isOwnStep } from './decide/stops.ts';
 import { recordStop } from './stops.ts';
@@ -15,7 +15,7 @@ import { recordStop } from './stops.ts';
 /**
  * Abandons a halted operation of this or an earlier Maintenance. No operator is there to decide, and some repairs of the
  * agents run only while the lock is free. Members of different images and patch releases can run side by side.
- * An upgrade that an operator or an alarm has stopped keeps its lock, so that it can be rolled back.
+ * An upgrade that an operator, an alarm or a crash has stopped keeps its lock, so that it can be rolled back.
  */
 export const handler: Handler<'freeOwnLock'> = async ({ execution, run, progress }) => {
   if (run.dryRun && !run.scheduled) return { freed: false };
@@ -32,10 +32,12 @@ export const handler: Handler<'freeOwnLock'> = async ({ execution, run, progress
   return { freed: await freeLock(lock, execution, `Maintenance abandoned its ${lock.purpose}`) };
 };
 
-/** Once a patch is abandoned, its alarm would count as one that had fired beforehand. */
+/** Once a patch is abandoned, its alarm would count as one that had fired beforehand, and a crashing member stay down. */
 async function checkHaltedPatch(): Promise<void> {
   const lock = await readLock();
   if (lock?.purpose !== 'RollingUpgrade' || lock.holder === undefined || lock.alarmHalt !== undefined) return;
-  if (isOwnStep(lock.holder) && (await hasEnded(lock.holder)))
-    await recordLateAlarm({ execution: lock.holder, token: lock.token, leaseSeconds: 60 });
+  if (!isOwnStep(lock.holder) || !(await hasEnded(lock.holder))) return;
+  const held = { execution: lock.holder, token: lock.token, leaseSeconds: 60 };
+  await recordLateAlarm(held);
+  await recordLateCrash(held);
 }

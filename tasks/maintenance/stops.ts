@@ -1,4 +1,4 @@
-/** Finds and records a stop by an operator or an alarm, which keeps the windows from repeating the work. */
+/** Finds and records a stop by an operator, an alarm or a crash, which keeps the windows from repeating the work. */
 
 import { isDeepStrictEqual } from 'node:util';
 import type { MaintenanceRuns, Stop } from '#model/record/maintenanceRecord.ts';
@@ -8,7 +8,7 @@ import { audit, putMaintenanceRuns, read, readLock, readUpgrade } from '../aws/r
 import { explain, namesStop } from '../shared/decide/explanation.ts';
 import { readPauses } from '../shared/pauses.ts';
 import type { Caught } from '../shared/tasks.ts';
-import { isOwnStep, listAlarmStops, stopInForce, stopText } from './decide/stops.ts';
+import { isOwnStep, listHarmfulPatchStops, stopInForce, stopText } from './decide/stops.ts';
 
 type Runs = Omit<MaintenanceRuns, 'cluster' | 'item'>;
 
@@ -28,7 +28,7 @@ async function findStop(runs: Runs, patchEtcd: boolean, known: readonly Stop[] =
     return at !== undefined && isStopped ? [{ at, what: `an operator stopped ${execution}` }] : [];
   });
   return {
-    stop: stopInForce({ runs, stops: [...listAlarmStops(lock, runs.patch), ...stops, ...known], upgrade, patchEtcd }),
+    stop: stopInForce({ runs, stops: [...listHarmfulPatchStops(lock, runs.patch), ...stops, ...known], upgrade, patchEtcd }),
     running: runs.working.filter((_, index) => ends[index] === null),
   };
 }

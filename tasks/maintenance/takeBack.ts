@@ -1,4 +1,4 @@
-/** Ends a Maintenance whose step was stopped. If an alarm has halted its patch, it first takes that back, once. */
+/** Ends a Maintenance whose step was stopped. If an alarm or a crash has halted its patch, it first takes that back, once. */
 
 import type { Stop } from '#model/record/maintenanceRecord.ts';
 import { describePause } from '#model/record/pause.ts';
@@ -9,7 +9,7 @@ import { parentField } from '../input/machineInput.ts';
 import { readHaltFacts } from '../shared/haltFacts.ts';
 import { readPauses } from '../shared/pauses.ts';
 import { listWaysOfUpgrade } from '../upgrade/decide/waysOfUpgrade.ts';
-import { findHarmfulPatch, isTakeBack, stopText } from './decide/stops.ts';
+import { isTakeBack, listHarmfulPatchStops, stopText } from './decide/stops.ts';
 import type { MaintenanceTasks } from './tasks.ts';
 
 type Choice = MaintenanceTasks['chooseMaintenance'];
@@ -26,11 +26,11 @@ export async function takeBackOrStop(
   const stopWith = (...sentences: string[]) =>
     new Fault('MaintenanceStopped', [stopText(stop), ...sentences].join('. '));
   if (tried.includes('takeBack')) throw stopWith(describeResult(await readUpgrade()));
-  if (lock === null || findHarmfulPatch(lock) === null || tried.at(-1) !== 'patch') throw stopWith();
+  if (lock === null || listHarmfulPatchStops(lock).length === 0 || tried.at(-1) !== 'patch') throw stopWith();
   // There is only one attempt, so it is also made while the quorum seems lost. The rollback checks that itself.
-  const [way] = listWaysOfUpgrade(await readHaltFacts(lock, execution));
+  const way = listWaysOfUpgrade(await readHaltFacts(lock, execution)).find(({ kind }) => kind === 'back');
   // If the only patched member was lost, a rollback still confirms that all members have the old release.
-  const input = way?.kind === 'back' ? way.input : { action: 'rollBack' };
+  const input = way?.input ?? { action: 'rollBack' };
   const [pause] = run.scheduled ? await readPauses(lock.instances ?? []) : [];
   if (pause !== undefined)
     throw stopWith(`The patch was not taken back: ${describePause(pause)}`, 'Run status for the way back');

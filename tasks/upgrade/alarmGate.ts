@@ -5,7 +5,6 @@ import type { UpgradeRecord } from '#model/record/record.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { readGroups } from '../aws/group.ts';
 import { readSettings, readUpgrade } from '../aws/record.ts';
-import { isOwnStep } from '../maintenance/decide/stops.ts';
 import type { Handler } from '../operations.ts';
 import { checkStrength, watchMembers } from '../shared/afterLoss.ts';
 import {
@@ -17,6 +16,7 @@ import {
 } from '../shared/decide/alarmStates.ts';
 import { stayingIds } from '../shared/decide/group.ts';
 import type { MemberReport } from '../shared/decide/memberReports.ts';
+import { whyReleaseHasFailed } from '../shared/decide/strength.ts';
 import { formatWays } from '../shared/decide/wayOut.ts';
 import { amendLock, renewLease } from '../shared/lease.ts';
 import { readOwnRecord, writeOwnRecord } from '../shared/operationRecord.ts';
@@ -96,9 +96,9 @@ export const checkAlarms: Handler<'checkAlarms'> = async (input) => {
   await amendLock(input, ({ bake: _, ...rest }) => ({ ...rest, ...(!check.isOver && { bake }) }));
   // The states before the first check and after the last one query the members themselves.
   const crash = lock.bake === undefined || check.isOver ? null : await watchMembers(input, lock);
-  // A window abandons a halted patch, and would then miss the alarm for which it takes that back.
-  if (crash !== null && !isOwnStep(input.execution)) throw new Fault('MemberNotHealthy', crash);
-  return check;
+  if (crash === null) return check;
+  await recordCrash(input, crash);
+  throw new Fault('MemberNotHealthy', crash);
 };
 
 /**
@@ -114,11 +114,28 @@ export const checkAlarmsAndStrength: Handler<'checkStrength'> = async (input) =>
 
 /** Notes an alarm that fires after a step has failed for another reason, before the next check. */
 export async function recordLateAlarm(holder: LockHolder): Promise<void> {
-  const [record, settings] = await Promise.all([readUpgrade(), readSettings()]);
-  const isGated = record?.token === holder.token && record.bakeSeconds !== undefined && record.current !== undefined;
-  if (!isGated || record.endedAt !== undefined || settings?.alarmGate === undefined) return;
+  const [record, settings] = await Promise.all([readGatedUpgrade(holder), readSettings()]);
+  if (record === null || settings?.alarmGate === undefined) return;
   const { firing } = await readAlarmStates(settings.alarmGate.alarms);
   if (firing.length > 0) await recordHalt(holder, record, firing);
+}
+
+/** Notes a crash of the new release that has failed another step than a bake time. */
+export async function recordLateCrash(holder: LockHolder): Promise<void> {
+  const record = await readGatedUpgrade(holder);
+  const crash = record && whyReleaseHasFailed(await describeAll(holder), record.current);
+  if (crash !== null) await recordCrash(holder, crash);
+}
+
+/** Returns the holder's upgrade if it is in a hop with bake times, or null. */
+async function readGatedUpgrade({ token }: LockHolder): Promise<UpgradeRecord | null> {
+  const record = await readUpgrade();
+  const isGated = record?.token === token && record.bakeSeconds !== undefined && record.current !== undefined;
+  return isGated && record.endedAt === undefined ? record : null;
+}
+
+async function recordCrash(holder: LockHolder, what: string): Promise<void> {
+  await renewLease(holder, ({ bake: _, ...lock }) => ({ crashHalt: { at: new Date().toISOString(), what }, ...lock }));
 }
 
 async function recordHalt(input: LockHolder, record: UpgradeRecord, alarms: readonly string[]): Promise<AlarmHalt> {

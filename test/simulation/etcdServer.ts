@@ -101,7 +101,7 @@ function serve(owner: SimulatedProcess, cluster: Cluster, version: string, flag:
   const { node } = disk;
   const leader = [...disks.values()].find((one) => one.node === world.etcd.leader);
   const fault =
-    hostFault(owner, cluster, flag) ??
+    hostFault(owner, cluster, version, flag) ??
     (node.data === null ? joinFault(version, requests, leader) : dataFault(version, disk, requests));
   if (fault !== null) {
     owner.stderr.write(`${fault}\n`);
@@ -169,8 +169,9 @@ function serve(owner: SimulatedProcess, cluster: Cluster, version: string, flag:
   );
 }
 
-function hostFault({ machine }: SimulatedProcess, { world }: Cluster, flag: Flag): string | null {
+function hostFault({ machine }: SimulatedProcess, { world }: Cluster, version: string, flag: Flag): string | null {
   if (machine.conditions.isFull(flag('data-dir'))) return 'panic: write: no space left on device';
+  if (world.weather.failingStarts.has(`${flag('name')} with ${version}`)) return 'panic: runtime error';
   return world.weather.failingStarts.has(flag('name')) ? 'tls: failed to find any PEM data in key input' : null;
 }
 

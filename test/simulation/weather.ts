@@ -52,7 +52,7 @@ export interface Weather {
   readonly slowDisks: Set<string>;
   /** By address. sickness.ts sets them. */
   readonly sickMembers: Map<string, Sickness>;
-  /** Ids of the instances on which etcd fails at each start, whatever its data. */
+  /** Ids of the instances on which etcd fails at each start, whatever its data. `ID with X.Y.Z`: only that release. */
   readonly failingStarts: Set<string>;
   /** Reads that the members reject or do not answer, while they serve their other clients. */
   readonly failingReads: Set<{ readonly path: RegExp; readonly how: 'denied' | 'late' }>;

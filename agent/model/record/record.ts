@@ -161,6 +161,8 @@ export interface LockRecord {
   /** Present while an upgrade watches the application's alarms, and after it was stopped at that. */
   readonly bake?: BakeTime;
   readonly alarmHalt?: AlarmHalt;
+  /** When (ISO 8601) and where the new release has crashed, in an upgrade with bake times. A window then goes back. */
+  readonly crashHalt?: { readonly at: string; readonly what: string };
   /** How a member that the operation adds to `instances` is started. Absent, and for a successor: as the current ones. */
   readonly joinAs?: Start;
   /**

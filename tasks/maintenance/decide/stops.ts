@@ -1,6 +1,5 @@
-/** Decides whether an operator or an alarm has stopped Maintenance. Pure. */
+/** Decides whether an operator, an alarm or a crash has stopped Maintenance. Pure. */
 
-import type { AlarmHalt } from '#model/record/alarmGate.ts';
 import type { MaintenanceRuns, Stop } from '#model/record/maintenanceRecord.ts';
 import type { LockRecord, UpgradeRecord } from '#model/record/record.ts';
 import { compareVersions, parseMinor } from '#model/versions/versions.ts';
@@ -36,14 +35,13 @@ function reversalsIn({ execution, from, to, done, endedAt }: UpgradeRecord, patc
   return [{ at: endedAt, what: `an operator went back from etcd ${left} to ${to}` }];
 }
 
-/** Returns the alarms that have halted a patch of Maintenance after it had changed a member, or null. */
-export function findHarmfulPatch(lock: LockRecord | null): AlarmHalt | null {
-  return isOwnStep(lock?.holder ?? '') && lock?.alarmHalt && !lock.alarmHalt.isUntouched ? lock.alarmHalt : null;
-}
-
-export function listAlarmStops(lock: LockRecord | null, patch = ''): readonly Stop[] {
-  const halt = findHarmfulPatch(lock);
-  return halt === null ? [] : [{ at: halt.at, what: `${nameAlarms(halt.alarms)} halted the patch to etcd ${patch}` }];
+/** Returns a stop if an alarm or a crash has halted a patch of Maintenance after it had changed a member. */
+export function listHarmfulPatchStops(lock: LockRecord | null, patch = ''): readonly Stop[] {
+  const { holder = '', alarmHalt, crashHalt } = lock ?? {};
+  if (!isOwnStep(holder)) return [];
+  if (alarmHalt && !alarmHalt.isUntouched)
+    return [{ at: alarmHalt.at, what: `${nameAlarms(alarmHalt.alarms)} halted the patch to etcd ${patch}` }];
+  return crashHalt ? [{ at: crashHalt.at, what: `a crash (${crashHalt.what}) halted the patch` }] : [];
 }
 
 export const stopText = ({ at, what }: Stop): string =>

@@ -2,11 +2,13 @@
 
 import { expect, test } from '@jest/globals';
 import { lossStates } from '../../../workflows/states/stateNames.ts';
-import { readVersions } from '../../cluster/maintenance/maintainedCluster.ts';
+import { expectAtRest, readVersions } from '../../cluster/maintenance/maintainedCluster.ts';
+import { succeeds, type TestCluster } from '../../cluster/support/cluster.ts';
 import { upgrade } from '../../cluster/support/executions.ts';
 import { crash } from '../../cluster/support/instanceFaults.ts';
 import { beforeState } from '../../cluster/support/lambdas.ts';
-import { findRunning } from '../../cluster/support/upgrade.ts';
+import { foundLongAgo, maintain } from '../../cluster/support/maintenance.ts';
+import { expectUpgraded, findRunning } from '../../cluster/support/upgrade.ts';
 import type { Simulation } from '../simulatedMachine.ts';
 import { createGated, minuteMs, old, to } from './support.ts';
 
@@ -37,3 +39,29 @@ test.each([
   expect([error, path.includes(lossStates.check)]).toEqual([fault, false]);
   expect((await readVersions(cluster)).filter((release) => release === old).length).toBeGreaterThanOrEqual(2);
 });
+
+/** The members that run the release exit, and cannot start with it again. */
+async function crashRelease(cluster: TestCluster, release: string): Promise<void> {
+  for (const { instanceId, status } of await cluster.members()) {
+    if (status?.etcd.version !== release) continue;
+    simulation.weather.failingStarts.add(`${instanceId} with ${release}`);
+    await crash(cluster.localAws, instanceId);
+  }
+}
+
+test.each(['Check the alarms (after 1 of 3)', 'Wait until the cluster is healthy (after 1 of 3)'])(
+  'a window takes back a patch that crashes at "%s", and the next one does not repeat it',
+  async (state) => {
+    const cluster = await createGated({ bakeTimeSeconds: 300 });
+    await foundLongAgo(cluster, to);
+    const ended = maintain(cluster, { scheduled: true });
+    await beforeState(cluster.localAws, state, () => crashRelease(cluster, to));
+    const crashedAtMs = Date.now();
+    expect((await ended).cause).toContain('has taken the patch back');
+    expect(Date.now() - crashedAtMs).toBeLessThan(4 * minuteMs);
+    simulation.weather.failingStarts.clear();
+    await succeeds(maintain(cluster, { scheduled: true }));
+    await expectUpgraded(cluster, old, 3);
+    await expectAtRest(cluster);
+  },
+);

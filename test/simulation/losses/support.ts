@@ -5,13 +5,14 @@ import { problemsOf } from '../../../infra/cli/status/problems.ts';
 import { warningsOf } from '../../../infra/cli/status/warnings.ts';
 import { createCluster, patching } from '../../cluster/maintenance/maintainedCluster.ts';
 import { createAlarms, gated } from '../../cluster/support/alarmGate.ts';
-import type { TestCluster } from '../../cluster/support/cluster.ts';
+import type { TestCluster, TestClusterOptions } from '../../cluster/support/cluster.ts';
 import { readStatusHere } from '../../cluster/support/console.ts';
 
 export const [old, to] = ['3.5.31', latestPatch('3.5')];
 export const minuteMs = 60_000;
 const settings = { ...gated, ...patching, maintenanceWindow: 'daily 23:59-23:58', bakeTimeSeconds: 30, events: false };
-export const createGated = (): Promise<TestCluster> => createCluster(settings, { opened: createAlarms });
+export const createGated = (more: object = {}, options: Partial<TestClusterOptions> = {}): Promise<TestCluster> =>
+  createCluster({ ...settings, ...more }, { opened: createAlarms, ...options });
 
 /** The host dies, and Auto Scaling notices that later. */
 export function freeze({ localAws }: TestCluster, instanceId: string, noticedAfterMs = 4 * minuteMs): Promise<void> {
