@@ -3,6 +3,7 @@
 import type { AlarmGate, AlarmHalt } from '#model/record/alarmGate.ts';
 import type { UpgradeRecord } from '#model/record/record.ts';
 import { Fault } from '#model/reports/faults.ts';
+import { fallBackTo } from '../../agent/host/errors.ts';
 import { readGroups } from '../aws/group.ts';
 import { readSettings, readUpgrade } from '../aws/record.ts';
 import type { Handler } from '../operations.ts';
@@ -27,6 +28,7 @@ import { chooseBakeSeconds, continueBake, withBakeTimes, withoutBakeTimes } from
 import { withWarnings } from './decide/summaries.ts';
 import type { UpgradeFacts } from './decide/upgradeFacts.ts';
 import { chooseWayBack, hasChangedCluster, withTimeBefore } from './decide/wayBack.ts';
+import { restoreGroupIfHealthy } from './membership.ts';
 import type { UpgradePlan, UpgradeTasks } from './tasks.ts';
 
 /**
@@ -106,10 +108,16 @@ export const checkAlarms: Handler<'checkAlarms'> = async (input) => {
  * @throws Fault `ApplicationAlarm`, or as checkStrength
  */
 export const checkAlarmsAndStrength: Handler<'checkStrength'> = async (input) => {
-  await recordLateAlarm(input);
-  const { alarmHalt } = await renewLease(input);
-  if (alarmHalt !== undefined) throw toFault(alarmHalt);
-  return checkStrength(input);
+  try {
+    await recordLateAlarm(input);
+    const { alarmHalt } = await renewLease(input);
+    if (alarmHalt !== undefined) throw toFault(alarmHalt);
+    return await checkStrength(input);
+  } catch (error) {
+    // The state retries other errors. A failed restoration must not hide the cause of the halt.
+    if (error instanceof Fault) await restoreGroupIfHealthy(input).catch(fallBackTo(null));
+    throw error;
+  }
 };
 
 /** Notes an alarm that fires after a step has failed for another reason, before the next check. */

@@ -8,8 +8,12 @@ import type { Handler } from '../operations.ts';
 import { findUnrestoredRotation } from '../rotation/decide/rotationRecord.ts';
 import { handler as restoreWholeGroup } from '../rotation/restoreGroup.ts';
 import { isLossReported } from '../shared/afterLoss.ts';
+import { stayingIds } from '../shared/decide/group.ts';
+import { healthProblems, listVoters } from '../shared/decide/memberReports.ts';
+import { readInTime } from '../shared/haltFacts.ts';
 import { amendLock, renewLease } from '../shared/lease.ts';
 import { readOwnRecord } from '../shared/operationRecord.ts';
+import { describeMembers } from '../shared/queryAgents.ts';
 import { moveSuspensionToLock, resumeRebalancing, suspendRebalancing } from '../shared/rebalancing.ts';
 import type { LockHolder } from '../shared/tasks.ts';
 import { chooseJoinStart, planAdmission } from './decide/admission.ts';
@@ -44,7 +48,7 @@ export const stopJoining: Handler<'stopJoining'> = async (input) => {
   return { closed: true };
 };
 
-/** Restores the group, except for AZRebalance. After a loss, the surplus member stays until the upgrade plans again. */
+/** Restores the group, except for AZRebalance. After a loss, the surplus member stays until the upgrade plans again or halts. */
 export const restoreGroup: Handler<'restoreGroup'> = async (input) => {
   const lock = await renewLease(input);
   const rotation = findUnrestoredRotation(await readRotation());
@@ -54,3 +58,14 @@ export const restoreGroup: Handler<'restoreGroup'> = async (input) => {
   const { cluster, reason, beganAt, replaced } = rotation;
   return { cluster, reason, beganAt, endedAt: new Date().toISOString(), replaced };
 };
+
+/**
+ * Restores the group if the upgrade halts after a loss. While a voter in the group is not known to be healthy, the quorum
+ * or a recovery may need the surplus member. Every way out of the halt restores the group then.
+ */
+export async function restoreGroupIfHealthy(holder: LockHolder): Promise<void> {
+  if (findUnrestoredRotation(await readRotation()) === null) return;
+  const reports = (await readInTime(describeMembers(stayingIds(await readGroups()), holder.execution))) ?? [];
+  const voters = reports.filter(({ instanceId }) => listVoters(reports).includes(instanceId));
+  if (voters.length > 0 && healthProblems(voters).length === 0) await restoreGroup(holder);
+}

@@ -3,13 +3,16 @@
 import { expect, test } from '@jest/globals';
 import { lossStates } from '../../../workflows/states/stateNames.ts';
 import { expectAtRest } from '../../cluster/maintenance/maintainedCluster.ts';
-import { setAlarm } from '../../cluster/support/alarmGate.ts';
+import { readAdvisedInput, setAlarm } from '../../cluster/support/alarmGate.ts';
+import { succeeds } from '../../cluster/support/cluster.ts';
 import { upgrade } from '../../cluster/support/executions.ts';
+import { groupOf, settled } from '../../cluster/support/group.ts';
 import { beforeState } from '../../cluster/support/lambdas.ts';
 import { foundLongAgo, maintain } from '../../cluster/support/maintenance.ts';
 import { lockOf } from '../../cluster/support/record.ts';
 import { expectUpgraded, findRunning } from '../../cluster/support/upgrade.ts';
-import { createGated, freeze, losses, minuteMs, old, readFindings, to } from './support.ts';
+import { until } from '../schedules/waits.ts';
+import { createGated, freeze, lose, losses, minuteMs, old, readFindings, to } from './support.ts';
 
 test.each([
   ['dead host', 'Check the alarms (after 2 of 3)', old],
@@ -51,4 +54,21 @@ test('an alarm halts an upgrade that waits for a dead host', async () => {
   void beforeState(cluster.localAws, lossStates.check, () => setAlarm(cluster, 'ALARM'));
   const { error, path } = await upgrade(cluster, { to });
   expect([error, path.includes(lossStates.plan)]).toEqual(['ApplicationAlarm', false]);
+});
+
+test('a hop by replacement that halts while it waits for a successor keeps no surplus instance', async () => {
+  const cluster = await createGated();
+  const { localAws } = cluster;
+  const ended = upgrade(cluster, { to, strategy: 'replace' });
+  const lost = await findRunning(cluster, old);
+  await beforeState(localAws, 'Terminate the old instance', async () => {
+    await lose(cluster, lost);
+    await until(async () => ((await groupOf(cluster)).instances.includes(lost) ? 'the group keeps it' : null));
+  });
+  await beforeState(localAws, lossStates.check, () => setAlarm(cluster, 'ALARM'));
+  expect((await ended).error).toBe('ApplicationAlarm');
+  expect(await groupOf(cluster)).toMatchObject({ desired: 3, suspended: ['AZRebalance'] });
+  await settled(cluster, 3, 10 * minuteMs);
+  await succeeds(upgrade(cluster, readAdvisedInput(await ended)));
+  await expectUpgraded(cluster, old, 3);
 });
