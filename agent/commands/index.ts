@@ -38,6 +38,7 @@ import { observeOldMembers } from './observeOldMembers.ts';
 import { pauseInstance } from './pauseInstance.ts';
 import { putKeys } from './putKeys.ts';
 import { reconfigureMember } from './reconfigureMember.ts';
+import { reviveMember } from './reviveMember.ts';
 import { storeMemberData } from './storeMemberData.ts';
 import { survey } from './survey.ts';
 import { surveyOldCluster } from './surveyOldCluster.ts';
@@ -94,6 +95,8 @@ export function createCommands(options: CommandsOptions): CommandReceiver {
       await Promise.all(taskTokens().map(async (token) => (await tokens.heartbeat(token)) || over.add(token)));
       isUnconfirmed = false;
       if (envelope.fencingToken === undefined || isAbandoned()) return;
+      // This command is what brings the quorum back.
+      if (envelope.command === 'reviveMember') return;
       // The command itself continues as after a stop, since it may have to restore the old release.
       const fault = await findLostQuorum(envelope.fencingToken, options.upgrade).catch(fallBackTo(null));
       if (fault !== null) await Promise.all(taskTokens().map((token) => tokens.finish(token, failed(fault))));
@@ -145,6 +148,7 @@ export function createCommands(options: CommandsOptions): CommandReceiver {
       awaitMemberGone: (asked) => awaitMemberGone(asked, { ...options.health, log, receivedAtMs }),
       survey: () => survey(upgrade),
       installRelease: (asked) => installRelease(asked, upgrade),
+      reviveMember: (asked) => reviveMember(asked, upgrade),
       upgradeMember: (asked) => upgradeMember(asked, upgrade),
       reconfigureMember: (asked) => reconfigureMember(asked, upgrade),
       prepareDowngrade: (asked) => prepareDowngrade(asked, upgrade),

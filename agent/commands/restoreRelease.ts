@@ -16,7 +16,7 @@ import { describeError, fallBackTo } from '../host/errors.ts';
 import { type CommandContext, requireLock } from './commandContext.ts';
 import { poll } from './poll.ts';
 import { getCurrentStart } from './stepActions.ts';
-import { swapEtcd } from './swapEtcd.ts';
+import { type EtcdSwap, swapEtcd } from './swapEtcd.ts';
 
 const healthyWithinMs = 60_000;
 /** Time for the other members to be a quorum, for the turn, and for retries of the record. */
@@ -86,15 +86,23 @@ async function restoreRelease(failed: Start, context: CommandContext): Promise<s
 /** etcd's error if its data has a newer cluster version (membership: mustDetectDowngrade; 2.x to 3.7). */
 const refusesDowngrade = /cannot be downgraded|invalid downgrade/i;
 
-/** Restarts etcd directly: the member left DNS before it got the new release, and is not healthy. */
-async function swapWhenSafe(from: MemberSpec, to: MemberSpec, context: CommandContext): Promise<void> {
+/** Restarts etcd without a drain, since the member is not healthy. */
+export async function swapWhenSafe(
+  from: MemberSpec,
+  to: MemberSpec,
+  context: CommandContext,
+  options: Pick<EtcdSwap, 'mayLackQuorum'> = {},
+): Promise<void> {
   const binary = await context.install(to.version);
   const next = { ...to, clusterState: 'existing' as const };
   const note = () => context.disk.keepMember(next);
   await runWhenSafe(context, async (turn) => {
     context.log('rolling back to the old release', { from: from.version, to: next.version }, 'error');
     turn.check();
-    await swapEtcd({ from, to: next, binary, what: 'rolled back', why: 'it did not become healthy', note }, context);
+    await swapEtcd(
+      { from, to: next, binary, what: 'rolled back', why: 'it did not become healthy', note, ...options },
+      context,
+    );
   });
 }
 

@@ -24,20 +24,20 @@ export interface EtcdSwap {
   readonly why: string;
   /** Persists what a later agent needs. Runs while etcd is stopped. */
   readonly note: () => void;
+  /** Whether the plan has checked the cluster version, which the agent cannot read without a quorum. */
+  readonly mayLackQuorum?: true;
 }
 
 /**
  * @throws Error if the cluster version does not allow the older release, or cannot be read in time; as Supervisor.swap
  */
-export async function swapEtcd(
-  { from, to, binary, what, why, note }: EtcdSwap,
-  context: CommandContext,
-): Promise<void> {
+export async function swapEtcd(swap: EtcdSwap, context: CommandContext): Promise<void> {
+  const { from, to, binary, what, why, note } = swap;
   const { supervisor, record, identity, log } = context;
   await movePeerUrl(from, to, false, context);
   let isSwapped = false;
   await supervisor.swap(what === 'changed' ? 'operationStep' : 'rollback', async () => {
-    await requireOldClusterVersion(from.version, to.version, context);
+    await requireOldClusterVersion(swap, context);
     await movePeerUrl(from, to, true, context);
     note();
     isSwapped = true;
@@ -62,12 +62,15 @@ export async function swapEtcd(
 const untilAnswered = { everyMs: 1_000, withinMs: 10_000 };
 
 /** Reads the cluster version from the other members while this one is stopped. */
-async function requireOldClusterVersion(from: string, to: string, { readClusterView }: CommandContext): Promise<void> {
-  if (!isOlderMinor(to, from)) return;
+async function requireOldClusterVersion(
+  { from, to, mayLackQuorum }: EtcdSwap,
+  { readClusterView }: CommandContext,
+): Promise<void> {
+  if (!isOlderMinor(to.version, from.version)) return;
   await poll(untilAnswered, async () => {
     const view = await readClusterView();
     const answers = view.state?.peers.map(({ clusterVersion }) => clusterVersion) ?? [];
-    const against = whyOlderCannotStart(to, answers, isAlone(view));
+    const against = whyOlderCannotStart(to.version, answers, mayLackQuorum || isAlone(view));
     if (against !== null && answers.length > 0) throw new Error(against);
     return against;
   });

@@ -36,6 +36,8 @@ export interface Description extends PhaseReport {
   readonly userDataRevision?: number;
   /** Absent in agents that know no drills, and would pause their repairs under its lock. */
   readonly knowsDrills?: true;
+  /** Absent in agents that lack the command `reviveMember`. */
+  readonly knowsRevival?: true;
   readonly etcd: {
     readonly pid: number | null;
     readonly version: string | null;

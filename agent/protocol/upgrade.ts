@@ -16,6 +16,12 @@ export const upgradeCommands = {
   survey: { input: {}, result: returns<Survey>(), onlyReads: true },
   /** Installs an etcd release beside the existing ones. */
   installRelease: { input: { version: release }, result: returns<{ readonly version: string }>() },
+  /** Installs a release, and starts etcd with it if that exits repeatedly. Waits for no other member. */
+  reviveMember: {
+    input: { version: release, timeoutMs },
+    result: returns<{ readonly version: string }>(),
+    needsLock: true,
+  },
   /**
    * Upgrades a member: drains it, hands over the leadership, restarts etcd with the release, waits until it is healthy.
    */

@@ -39,6 +39,7 @@ export function createDescriber(parts: MemberParts, agentVersion: string, readPh
       node: Number.parseInt(process.versions.node, 10),
       userDataRevision,
       knowsDrills: true,
+      knowsRevival: true,
       ...readPhase(),
       etcd: { pid: observation.pid, version: supervisor.version, ...supervisor.supervision },
       recentCrashes: parts.crashLog.recent(),

@@ -2,7 +2,12 @@
 
 import { warnOfClientEffects } from '#model/versions/clientEffects.ts';
 import { readSettings, readUpgrade } from '../aws/record.ts';
-import { listAlarmProblems, warnOfMissingData, warnOfShortWindow, warnOfSlowAlarms } from '../shared/decide/alarmStates.ts';
+import {
+  listAlarmProblems,
+  warnOfMissingData,
+  warnOfShortWindow,
+  warnOfSlowAlarms,
+} from '../shared/decide/alarmStates.ts';
 import { readAlarmStates } from '../shared/readAlarmStates.ts';
 import type { MaintenanceFacts } from './decide/facts.ts';
 import { warnOfWaitingPatch } from './decide/facts.ts';

@@ -28,7 +28,12 @@ async function findStop(runs: Runs, patchEtcd: boolean, known: readonly Stop[] =
     return at !== undefined && isStopped ? [{ at, what: `an operator stopped ${execution}` }] : [];
   });
   return {
-    stop: stopInForce({ runs, stops: [...listHarmfulPatchStops(lock, runs.patch), ...stops, ...known], upgrade, patchEtcd }),
+    stop: stopInForce({
+      runs,
+      stops: [...listHarmfulPatchStops(lock, runs.patch), ...stops, ...known],
+      upgrade,
+      patchEtcd,
+    }),
     running: runs.working.filter((_, index) => ends[index] === null),
   };
 }

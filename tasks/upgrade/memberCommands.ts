@@ -11,9 +11,11 @@ import { startUnderLock } from '../shared/lease.ts';
 import type { AgentTask } from '../shared/tasks.ts';
 import type { HopMember } from './tasks.ts';
 
-/** Installs the hop's release in addition to the running one. */
+/** Installs the hop's release in addition to the running one. Its state reaches all members at once, as a revival must. */
 export const installRelease: Handler<'installRelease'> = async (task) =>
-  send(task, 'installRelease', { version: task.hop.to });
+  task.hop.revives?.includes(task.member)
+    ? send(task, 'reviveMember', { version: task.hop.to, timeoutMs: memberHealthyTimeoutMs() })
+    : send(task, 'installRelease', { version: task.hop.to });
 
 /** Changes to the hop's release and waits until the member is healthy again. */
 export const upgradeMember: Handler<'upgradeMember'> = async (task) => {

@@ -85,6 +85,8 @@ export interface Hop {
   readonly gates: readonly Gate[];
   /** The instances that a rollback replaces, because the old release cannot read their data. Absent: none. */
   readonly replaces?: readonly string[];
+  /** The crashing members that a rollback starts with the old release at once. Absent: none. */
+  readonly revives?: readonly string[];
 }
 
 export interface HopEstimate {

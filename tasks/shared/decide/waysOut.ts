@@ -1,7 +1,7 @@
 /** Lists the ways out of a halt. Its cause, `status`, the commands, the refusals and the page only format them. Pure. */
 
 import { isUnfinished } from '../../regions/decide/regionChange.ts';
-import { listWaysOfUpgrade } from '../../upgrade/decide/waysOfUpgrade.ts';
+import { listRevivingWays, listWaysOfUpgrade } from '../../upgrade/decide/waysOfUpgrade.ts';
 import { isMajorityLost } from './lostQuorum.ts';
 import { listVoters } from './memberReports.ts';
 import { type HaltFacts, hasComputedWays, type WayOut } from './wayOut.ts';
@@ -10,7 +10,7 @@ import { type HaltFacts, hasComputedWays, type WayOut } from './wayOut.ts';
 export function listWaysOut(facts: HaltFacts): readonly WayOut[] {
   const { purpose } = facts.lock;
   if (!hasComputedWays(purpose)) return [];
-  if (hasLostQuorum(facts)) return [recovery];
+  if (hasLostQuorum(facts)) return [...listRevivingWays(facts), recovery];
   if (purpose === 'RollingUpgrade') return listWaysOfUpgrade(facts);
   return purpose === 'MultiregionMigration' ? listWaysOfRegionChange(facts) : [];
 }
@@ -25,8 +25,12 @@ const recovery: WayOut = {
 /** An election is no lost quorum, and nothing is known if no agent answers. */
 function hasLostQuorum({ lock: { instances = [] }, reports }: HaltFacts): boolean {
   const absent = instances.filter((id) => reports.every(({ instanceId }) => instanceId !== id));
+  // Without a quorum, the list of voters can be missing. A sole member is restarted by any step.
+  const crashing = reports
+    .filter(({ description }) => description?.phase === 'crashLooping' && instances.length > 1)
+    .map(({ instanceId }) => instanceId);
   // Once a member answers that it cannot serve, every voter counts as lost unless it runs.
-  return isMajorityLost(reports, [...absent, ...listVoters(reports)], instances);
+  return isMajorityLost(reports, [...absent, ...crashing, ...listVoters(reports)], instances);
 }
 
 function listWaysOfRegionChange({ lock, regionChange }: HaltFacts): readonly WayOut[] {

@@ -43,6 +43,26 @@ export function listInstancesToReplace({ from, to }: Releases, reports: readonly
     .map(({ instanceId }) => instanceId);
 }
 
+/**
+ * Returns the members on which the new release crashes, if there are several and all other members run. A rollback starts
+ * them with the old release at once, which also ends a loss of the quorum. A single one takes the usual step.
+ */
+export function listMembersToRevive(hop: Releases, reports: readonly MemberReport[]): readonly string[] {
+  const { from, to } = hop;
+  if (from === to || whyNoWayBack(to, from) !== null || whyNoRollback(hop, reports) !== null) return [];
+  const canRevive = ({ description }: MemberReport) =>
+    description?.phase === 'crashLooping' && description.etcd.version === to && description.knowsRevival;
+  const others = reports.filter((report) => !canRevive(report));
+  const isComplete =
+    others.every(({ description }) => description?.phase === 'running') &&
+    listedNames(reports).every((name) => reports.some(({ instanceId }) => instanceId === name));
+  // A member of the new minor that has no quorum can have missed a change of the cluster version.
+  const isVersionKnown =
+    !isOlderMinor(from, to) || others.some((report) => getRelease(report) === from || report.description?.answersReads);
+  const crashing = reports.filter(canRevive).map(({ instanceId }) => instanceId);
+  return crashing.length > 1 && isComplete && isVersionKnown ? crashing : [];
+}
+
 export function warnOfUnknownReleases([hop]: readonly Hop[], reports: readonly MemberReport[]): readonly string[] {
   return reports
     .filter((report) => getRelease(report) === null && hop?.replaces?.includes(report.instanceId))

@@ -21,7 +21,13 @@ import {
 import { planLadder } from './ladder.ts';
 import { explainLackingReleases, findReleaseSources } from './releaseSources.ts';
 import { warnOfOptions, whyOptionIsRefused } from './resumedOptions.ts';
-import { listInstancesToReplace, type Releases, warnOfUnknownReleases, whyNoRollback } from './rollback.ts';
+import {
+  listInstancesToReplace,
+  listMembersToRevive,
+  type Releases,
+  warnOfUnknownReleases,
+  whyNoRollback,
+} from './rollback.ts';
 import { estimateHops, sumSeconds } from './upgradeDuration.ts';
 import { buildLadderFacts, findTightestVolume, type UpgradeFacts } from './upgradeFacts.ts';
 import { chooseTarget, type Target } from './upgradeTarget.ts';
@@ -175,10 +181,12 @@ function planRollback({ surveys }: UpgradeFacts, current: Releases): Ladder {
   const tooLate = whyNoRollback(current, reports);
   if (tooLate !== null) return { verdict: 'refused', reasons: [tooLate] };
   const replaces = listInstancesToReplace(current, reports);
+  const revives = listMembersToRevive(current, reports);
   const hop: Hop = {
     ...plainHop('rollBack', current.to, current.from),
     v2Api: surveys.some(({ survey }) => survey?.v2Api),
     ...(replaces.length > 0 && { replaces }),
+    ...(revives.length > 0 && { revives }),
   };
   return { verdict: 'planned', hops: [hop] };
 }
@@ -233,6 +241,7 @@ function describeSteps(
   return [
     'take the lock of the cluster',
     ...hops.flatMap((hop) => [
+      ...(hop.revives ? [`start the crashing members with ${hop.to} at once (${hop.revives.join(', ')})`] : []),
       describeHop(hop, names),
       ...(replacesAll(hop, strategy) && order.length > 1 ? [balancingStep] : []),
     ]),

@@ -8,7 +8,14 @@ import type { MemberReport } from '../../shared/decide/memberReports.ts';
 import type { WayOut } from '../../shared/decide/wayOut.ts';
 import type { Hop } from '../tasks.ts';
 import { planLadder } from './ladder.ts';
-import { getRelease, listInstancesToReplace, type Releases, selectMembers, whyNoRollback } from './rollback.ts';
+import {
+  getRelease,
+  listInstancesToReplace,
+  listMembersToRevive,
+  type Releases,
+  selectMembers,
+  whyNoRollback,
+} from './rollback.ts';
 
 /**
  * Returns whether a member may have the hop's new release.
@@ -73,10 +80,10 @@ export function chooseWayBack(record: UpgradeRecord, reports: readonly MemberRep
   const how = replaced.length === 0 ? '' : ` by replacing the instances with ${to}`;
   const way = goBack(`roll back to etcd ${from}${how}`, { action: 'rollBack' });
   const down = reports.filter(({ description }) => description?.phase === 'crashLooping').map((one) => one.instanceId);
-  if (down.length < 2) return way;
+  if (down.length < 2 || listMembersToRevive(current, reports).length > 0) return way;
   return {
     ...way,
-    remark: `A rollback cures only one member that is down: first repair all but one of ${down.join(', ')}`,
+    remark: `This rollback cures only one member that is down: first repair all but one of ${down.join(', ')}`,
   };
 }
 

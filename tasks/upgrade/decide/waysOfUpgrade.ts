@@ -6,7 +6,7 @@ import { compareVersions, isOlderMinor } from '#model/versions/versions.ts';
 import { listVoters } from '../../shared/decide/memberReports.ts';
 import { buildResumeInput, type HaltFacts, type WayOut } from '../../shared/decide/wayOut.ts';
 import { rebalancingWarning } from './hop.ts';
-import { getRelease, selectMembers } from './rollback.ts';
+import { getRelease, listMembersToRevive, selectMembers } from './rollback.ts';
 import { chooseWayBack, hasChangedCluster } from './wayBack.ts';
 
 const machine = 'RollingUpgrade';
@@ -30,6 +30,14 @@ export function listWaysOfUpgrade(facts: HaltFacts): readonly WayOut[] {
   if (isAfterAlarm(upgrade, facts) || (back.input.action === 'rollBack' && crashesOnNewRelease(upgrade, facts)))
     return [back, resume, abandon];
   return hasChangedCluster(upgrade, reports) ? [resume, back, abandon] : [resume, abandon];
+}
+
+/** Returns the rollback if it brings a lost quorum back. Unlike a recovery, it keeps every write. */
+export function listRevivingWays(facts: HaltFacts): readonly WayOut[] {
+  const { lock, upgrade, reports } = facts;
+  if (lock.purpose !== machine || upgrade?.current === undefined) return [];
+  if (listMembersToRevive(upgrade.current, reports).length === 0) return [];
+  return listWaysOfUpgrade(facts).filter(({ input }) => input.action === 'rollBack');
 }
 
 /** An alarm also counts if it began after the upgrade had halted for another reason. */

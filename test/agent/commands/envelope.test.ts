@@ -169,6 +169,7 @@ describe('a command', () => {
 
   test.each<[string, object]>([
     ['upgradeMember', upgrading.input],
+    ['reviveMember', { version: '3.5.36', timeoutMs }],
     ['deleteV2Keys', {}],
     ['storeMemberData', { timeoutMs }],
     ['prepareDowngrade', { clusterVersion: '3.5.0', timeoutMs }],

@@ -1,10 +1,12 @@
 /** An upgrade must not take a crash of its release for a loss. */
 
 import { expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { lossStates } from '../../../workflows/states/stateNames.ts';
 import { expectAtRest, readVersions } from '../../cluster/maintenance/maintainedCluster.ts';
+import { listAdvisedStarts } from '../../cluster/support/advisedStarts.ts';
 import { succeeds, type TestCluster } from '../../cluster/support/cluster.ts';
-import { upgrade } from '../../cluster/support/executions.ts';
+import { starterOf, upgrade } from '../../cluster/support/executions.ts';
 import { crash } from '../../cluster/support/instanceFaults.ts';
 import { beforeState } from '../../cluster/support/lambdas.ts';
 import { foundLongAgo, maintain } from '../../cluster/support/maintenance.ts';
@@ -49,7 +51,7 @@ async function crashRelease(cluster: TestCluster, release: string): Promise<void
   }
 }
 
-test.each(['Check the alarms (after 1 of 3)', 'Wait until the cluster is healthy (after 1 of 3)'])(
+test.each(['Check the alarms (after 1 of 3)', 'Check the alarms (after 3 of 3)', 'Wait until the cluster is healthy (after 1 of 3)'])(
   'a window takes back a patch that crashes at "%s", and the next one does not repeat it',
   async (state) => {
     const cluster = await createGated({ bakeTimeSeconds: 300 });
@@ -65,3 +67,15 @@ test.each(['Check the alarms (after 1 of 3)', 'Wait until the cluster is healthy
     await expectAtRest(cluster);
   },
 );
+
+test.each([3, 5])('the first advice cures two of %i members on which a new minor crashes', async (members) => {
+  const cluster = await createGated({ bakeTimeSeconds: 60 }, { members, etcd: to });
+  const next = latestPatch('3.6');
+  void beforeState(cluster.localAws, `Check the alarms (after 2 of ${members})`, () => crashRelease(cluster, next));
+  const [first, ...others] = listAdvisedStarts((await upgrade(cluster, { to: next })).cause ?? '');
+  for (const { machine, input } of others)
+    await succeeds(cluster.ended(await starterOf(machine)(cluster, { ...input, dryRun: true })));
+  await succeeds(upgrade(cluster, first?.input ?? {}));
+  await expectUpgraded(cluster, to, members);
+  simulation.weather.failingStarts.clear();
+});

@@ -43,7 +43,7 @@ function halt(hop: string, members: string, changes: Changes = {}): HaltFacts & 
     const answersReads = state !== 'c' && members.replace(/[^on]/g, '').length > members.length / 2;
     Object.assign(
       one.survey?.description ?? {},
-      { answersReads },
+      { answersReads, knowsRevival: true },
       state === 'c' && { phase: 'crashLooping', member: null },
     );
     return one;
@@ -98,6 +98,13 @@ test.each<[string, string, string, Changes]>([
   [minor, 'ooo', 'abandon', { upgrade: { token: 1, endedAt: 'then' } }],
   [minor, 'nnn', 'resume', { upgrade: { endedAt: 'then' } }],
   [minor, 'nll', 'dryRun', alarm],
+  [minor, 'cco', 'rollBack, dryRun', {}],
+  [patch, 'ccc', 'rollBack, dryRun', {}],
+  [patch, 'c', 'rollBack, resume, abandon', {}],
+  [minor, 'ccc', 'dryRun', {}],
+  [minor, 'ccn', 'dryRun', {}],
+  [patch, 'ccs', 'dryRun', {}],
+  [toThree, 'cco', 'dryRun', {}],
   [minor, 'lll', 'dryRun', {}],
   [minor, 'sss', 'resume, rollBack, abandon', {}],
   [patch, 'nnn', 'rollBack, resume, abandon', alarm],
@@ -180,6 +187,7 @@ test('the plan of a rollback from 3.0 does not take a silent member for an old o
   });
 });
 
-test('the advice to roll back says what has to happen first if two of five members are down', () => {
-  expect(listWaysOut(halt(minor, 'ccooo'))[0]?.remark).toMatch(/repair .*i-1, i-2/);
+test('the advice to roll back from 3.0 says what has to happen first if two of five members are down', () => {
+  expect(listWaysOut(halt(toThree, 'ccooo'))[0]?.remark).toMatch(/repair .*i-1, i-2/);
+  expect(listWaysOut(halt(minor, 'ccooo'))[0]?.remark).toBeUndefined();
 });
