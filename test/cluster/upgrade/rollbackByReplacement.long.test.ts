@@ -1,17 +1,18 @@
 /** With real etcd under load: a partial hop to 3.0 is rolled back, although etcd 2.3 cannot read a log of 3.0. */
 
-import { readdirSync, readlinkSync, rmSync, writeFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { createCluster, expectAtRest } from '../maintenance/maintainedCluster.ts';
 import { startClients, underUpgrade } from '../support/clients.ts';
-import { eventually, succeeds, type TestCluster } from '../support/cluster.ts';
+import { succeeds, type TestCluster } from '../support/cluster.ts';
 import { upgrade } from '../support/executions.ts';
 import { electLeader, leaderFirst, type Member, stayingMembers } from '../support/group.ts';
 import { layoutOf } from '../support/instanceFiles.ts';
 import { beforeState, brokenTask } from '../support/lambdas.ts';
 import { rotationOf } from '../support/record.ts';
 import { compactLog, expectUpgraded } from '../support/upgrade.ts';
+import { breakRelease } from './breakRelease.ts';
 
 const [old, to] = ['2.3.8', '3.0.17'];
 
@@ -56,15 +57,7 @@ test('new members with 2.3 load the snapshot of a leader with 3.0, and take the 
 test('a member with 3.0 that is down leaves first', async () => {
   const cluster = await haltAfterTwoMembers(true);
   const down = (await listRunning(cluster, to)).at(-1);
-  const pid = Number(down?.status?.etcd.pid);
-  const binary = readlinkSync(`/proc/${pid}/exe`);
-  expect(binary).toContain(down?.instanceId);
-  rmSync(binary);
-  writeFileSync(binary, '#!/bin/sh\nexit 1\n', { mode: 0o755 });
-  process.kill(pid, 'SIGKILL');
-  await eventually('etcd exits repeatedly', async () =>
-    (await listRunning(cluster, to)).some(({ status }) => status?.phase === 'crashLooping'),
-  );
+  await breakRelease(cluster, down);
   const clients = await startClients(cluster, underUpgrade(old));
 
   expect(await rollBack(cluster)).toEqual([down?.instanceId, expect.any(String)]);

@@ -7,10 +7,11 @@ import { expectAtRest, readVersions } from '../../cluster/maintenance/maintained
 import { listAdvisedStarts } from '../../cluster/support/advisedStarts.ts';
 import { succeeds, type TestCluster } from '../../cluster/support/cluster.ts';
 import { starterOf, upgrade } from '../../cluster/support/executions.ts';
+import { settled } from '../../cluster/support/group.ts';
 import { crash } from '../../cluster/support/instanceFaults.ts';
 import { beforeState } from '../../cluster/support/lambdas.ts';
 import { foundLongAgo, maintain } from '../../cluster/support/maintenance.ts';
-import { expectUpgraded, findRunning } from '../../cluster/support/upgrade.ts';
+import { findRunning } from '../../cluster/support/upgrade.ts';
 import type { Simulation } from '../simulatedMachine.ts';
 import { createGated, minuteMs, old, to } from './support.ts';
 
@@ -51,22 +52,24 @@ async function crashRelease(cluster: TestCluster, release: string): Promise<void
   }
 }
 
-test.each(['Check the alarms (after 1 of 3)', 'Check the alarms (after 3 of 3)', 'Wait until the cluster is healthy (after 1 of 3)'])(
-  'a window takes back a patch that crashes at "%s", and the next one does not repeat it',
-  async (state) => {
-    const cluster = await createGated({ bakeTimeSeconds: 300 });
-    await foundLongAgo(cluster, to);
-    const ended = maintain(cluster, { scheduled: true });
-    await beforeState(cluster.localAws, state, () => crashRelease(cluster, to));
-    const crashedAtMs = Date.now();
-    expect((await ended).cause).toContain('has taken the patch back');
-    expect(Date.now() - crashedAtMs).toBeLessThan(4 * minuteMs);
-    simulation.weather.failingStarts.clear();
-    await succeeds(maintain(cluster, { scheduled: true }));
-    await expectUpgraded(cluster, old, 3);
-    await expectAtRest(cluster);
-  },
-);
+test.each([
+  'Check the alarms (after 1 of 3)',
+  'Check the alarms (after 3 of 3)',
+  'Wait until the cluster is healthy (after 1 of 3)',
+])('a window takes back a patch that crashes at "%s", and the next one does not repeat it', async (state) => {
+  const cluster = await createGated({ bakeTimeSeconds: 300 });
+  await foundLongAgo(cluster, to);
+  const ended = maintain(cluster, { scheduled: true });
+  await beforeState(cluster.localAws, state, () => crashRelease(cluster, to));
+  const crashedAtMs = Date.now();
+  expect((await ended).cause).toContain('has taken the patch back');
+  expect(Date.now() - crashedAtMs).toBeLessThan(4 * minuteMs);
+  simulation.weather.failingStarts.clear();
+  await succeeds(maintain(cluster, { scheduled: true }));
+  await settled(cluster, 3, minuteMs);
+  expect(await readVersions(cluster)).toEqual([old, old, old]);
+  await expectAtRest(cluster);
+});
 
 test.each([3, 5])('the first advice cures two of %i members on which a new minor crashes', async (members) => {
   const cluster = await createGated({ bakeTimeSeconds: 60 }, { members, etcd: to });
@@ -76,6 +79,7 @@ test.each([3, 5])('the first advice cures two of %i members on which a new minor
   for (const { machine, input } of others)
     await succeeds(cluster.ended(await starterOf(machine)(cluster, { ...input, dryRun: true })));
   await succeeds(upgrade(cluster, first?.input ?? {}));
-  await expectUpgraded(cluster, to, members);
+  await settled(cluster, members, minuteMs);
+  expect(await readVersions(cluster)).toEqual(Array(members).fill(to));
   simulation.weather.failingStarts.clear();
 });
