@@ -3,11 +3,13 @@
 import { randomUUID } from 'node:crypto';
 import { expect, jest, test } from '@jest/globals';
 import { beginPause, toPauseRecord } from '#model/record/pause.ts';
+import { checkPatch } from '../../../tasks/maintenance/patchChecks.ts';
 import type { NextMember } from '../../../tasks/shared/tasks.ts';
 import { handler } from '../../../tasks/upgrade/index.ts';
 import type { MemberStep } from '../../../tasks/upgrade/tasks.ts';
 import { type Agent, setAgents } from '../../fakes/agents.ts';
 import { now, pass } from '../../fakes/time.ts';
+import { partly } from '../../partly.ts';
 import { localAws } from '../localCluster.ts';
 import { recordOf } from '../rotation/decide/rotationFacts.ts';
 import { changes, fails, gitHub, given, groupIn, held, run, runTwice, setGroup, stored, three } from './runTask.ts';
@@ -43,6 +45,10 @@ export function upgradeTests(): void {
     setAgents({ version: from });
     const { warnings } = await run('planUpgrade', { request });
     expect(warnings).toContainEqual(expect.stringMatching(/"errors" needs 15 min/));
+    const ofWindow = await checkPatch(partly({ releases: {}, instances: [] }), [
+      { name: 'patch', text: '', input: { to } },
+    ]);
+    expect(ofWindow.warnings).toContainEqual(expect.stringMatching(/"errors" needs 15 min/));
   });
 
   test('the start, each hop and the end of an upgrade are recorded once', async () => {
@@ -164,6 +170,21 @@ export function upgradeTests(): void {
     pass(61_000);
     await fails(run('checkStrength', { loss }), 'InstanceLost', 'i-3 was lost');
   });
+
+  test.each<[Agent, number]>([
+    [{}, 3],
+    [silent, 4],
+  ])(
+    'after a halt in that wait with the voter %j, a hop by replacement has the capacity %i',
+    async (voter, desired) => {
+      const rotation = recordOf({ token: 3, current: { old: 'i-1', known: three, beganAt: 'then' } });
+      await given({ lock: { ...open, alarmHalt: { alarms: ['orders'] } }, rotation });
+      setGroup([...three, 'i-4'], { desired: 4 });
+      setAgents({}, { 'i-2': voter });
+      await fails(run('checkStrength', { loss: {} }, { operation: 'upgrade' }), 'ApplicationAlarm', 'orders');
+      expect(groupIn().desired).toBe(desired);
+    },
+  );
 
   test('an upgrade keeps its time limit and its pauses after a loss', async () => {
     await upgrading({ token: 2, execution: held.execution });
