@@ -1,6 +1,6 @@
 /** A halted hop that a rebalancing would complete. */
 
-import { expect } from '@jest/globals';
+import { expect } from 'expect';
 import { setAlarm } from '../support/alarmGate.ts';
 import type { TestCluster } from '../support/cluster.ts';
 import { startUpgrade, stop } from '../support/executions.ts';

@@ -4,22 +4,30 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { problemsOf } from '../../../infra/cli/status/problems.ts';
 import { type AdvisedStart, listAdvisedStarts } from '../../cluster/support/advisedStarts.ts';
 import { readStatusHere } from '../../cluster/support/console.ts';
+import { redrive } from '../../cluster/support/executions.ts';
 import { itemOf, lockOf } from '../../cluster/support/record.ts';
 import type { Scene } from './scene.ts';
 import { restarting } from './storySteps.ts';
-import { execute } from './waits.ts';
+import { execute, failureOf } from './waits.ts';
 
 /** The guarantee for the successor of a lost instance. */
 const patienceMs = 600_000;
 const pollMs = 15_000;
 
+interface Advice {
+  readonly starts: readonly AdvisedStart[];
+  /** The execution whose redrive is offered. */
+  readonly toRedrive: string | undefined;
+}
+
 /** Returns the advice once the members are repaired, or at once if it does not wait for that. */
-async function readAdvice({ cluster }: Scene): Promise<readonly AdvisedStart[]> {
+async function readAdvice({ cluster }: Scene): Promise<Advice> {
   for (const untilMs = Date.now() + patienceMs; ; await sleep(pollMs)) {
     const facts = await readStatusHere(cluster);
     const { holder } = facts.lock ?? {};
     const halt = problemsOf(facts).find(({ text }) => holder !== undefined && text.includes(holder));
     const starts = listAdvisedStarts(halt?.text ?? '');
+    const toRedrive = halt?.text.includes('Redrive') ? holder : undefined;
     // An instance that the lock keeps from joining, such as one that measures, waits for the operator.
     const instances = facts.group.instances.filter(({ agent }) => agent?.code !== 'lockHeld');
     const desired = facts.group.desired - (facts.group.instances.length - instances.length);
@@ -28,19 +36,44 @@ async function readAdvice({ cluster }: Scene): Promise<readonly AdvisedStart[]> 
       instances.every(({ agent }) => agent?.health.verdict === 'healthy' && agent.member?.members.length === desired);
     const action = starts[0]?.input.action;
     const curesCrash = action === 'rollBack' && instances.some(({ agent }) => agent?.phase === 'crashLooping');
-    const waits = starts.length > 0 && action !== 'abandon' && !curesCrash;
-    if (isRepaired || !waits || Date.now() > untilMs) return starts;
+    const waits = (starts.length > 0 || toRedrive !== undefined) && action !== 'abandon' && !curesCrash;
+    if (isRepaired || !waits || Date.now() > untilMs) return { starts, toRedrive };
   }
 }
 
 /**
- * Takes the first advice, after a dry run of every other. Returns whether `status` has named an input.
+ * Takes the first advice, after a dry run of every other. Returns whether `status` has named an input or a redrive.
  * @throws Error if one of them fails without a new fault, or the lock stays held
  */
 export async function followAdvice(scene: Scene): Promise<boolean> {
   const { faults } = scene;
-  const [first, ...others] = await readAdvice(scene);
-  if (first === undefined) return false;
+  const { starts, toRedrive } = await readAdvice(scene);
+  const [first, ...others] = starts;
+  if (first !== undefined) await startAsAdvised(scene, faults, first, others);
+  else if (toRedrive !== undefined) await redriveAsAdvised(scene, faults, toRedrive);
+  else return false;
+  if (faults === scene.faults && (await lockOf(scene.cluster))?.holder !== undefined)
+    throw new Error(`the lock is still held after the advice ${JSON.stringify(first ?? 'Redrive')}`);
+  return true;
+}
+
+/** @param faults how many had occurred before the advice was read */
+async function redriveAsAdvised(scene: Scene, faults: number, execution: string): Promise<void> {
+  if (faults !== scene.faults) return;
+  scene.watch.say('OPERATOR', `redrives ${execution}`);
+  await redrive(scene.cluster, execution);
+  const failure = await failureOf(scene, execution);
+  if (failure !== null && faults === scene.faults)
+    throw new Error(`status advises Redrive, which ends with ${failure}`);
+}
+
+/** @param faults as for redriveAsAdvised */
+async function startAsAdvised(
+  scene: Scene,
+  faults: number,
+  first: AdvisedStart,
+  others: readonly AdvisedStart[],
+): Promise<void> {
   const run = async ({ machine, input }: AdvisedStart, more: object = {}): Promise<void> => {
     if (faults !== scene.faults) return;
     const failure = await execute(scene, machine, { ...input, ...more });
@@ -56,7 +89,4 @@ export async function followAdvice(scene: Scene): Promise<boolean> {
     const confirmation = 'to' in first.input && { confirm: scene.cluster.outputs.ClusterName };
     await restarting(scene, () => run(first, { dryRun: false, ...confirmation }));
   }
-  if (faults === scene.faults && (await lockOf(scene.cluster))?.holder !== undefined)
-    throw new Error(`the lock is still held after the advice ${JSON.stringify(first)}`);
-  return true;
 }

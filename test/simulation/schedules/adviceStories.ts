@@ -1,14 +1,18 @@
-/** Halts of upgrades, after which the operator follows the advice. */
+/** Halts, after which the operator follows the advice. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'expect';
+import { latestPatch } from '#model/versions/minors.ts';
 import { statusText } from '../../../infra/cli/status/text.ts';
+import { haltWithUnbalancedZones } from '../../cluster/autoScaling/unbalancedHalt.ts';
 import { listAdvisedStarts } from '../../cluster/support/advisedStarts.ts';
 import { fireAt, metricAlarm, setAlarm } from '../../cluster/support/alarmGate.ts';
 import { readStatusHere, runAws } from '../../cluster/support/console.ts';
-import { electLeader } from '../../cluster/support/group.ts';
+import { starterOf, stop } from '../../cluster/support/executions.ts';
+import { electLeader, leaderFirst } from '../../cluster/support/group.ts';
 import { beforeState, brokenTask } from '../../cluster/support/lambdas.ts';
 import { followAdvice } from './advice.ts';
+import { watchHaltedHop } from './autoScaling.ts';
 import type { Story } from './scenario.ts';
 import { doom, hostsOf, type Scene } from './scene.ts';
 import { converged, execute } from './waits.ts';
@@ -105,4 +109,26 @@ export const mixedClusterIsAbandoned: Story = async ({ scene }) => {
   expect(await execute(scene, 'RotateInstances', { reason: 'back', instances })).toBeNull();
   await converged(scene);
   expect(await listRunning(scene, '2.3.7')).toHaveLength(3);
+};
+
+/** A rebalancing would terminate the last old member while the operator sleeps. */
+export const zonesAreUnbalanced: Story = async ({ scene }) => {
+  const [leader] = leaderFirst(await scene.cluster.members());
+  scene.cluster.localAws.services.autoscaling.changeHabits({
+    breakTie: (zones) => zones.find((zone) => zone === leader.status?.zone) ?? zones[0],
+    drawRebalanceDelayMs: () => 5_000,
+  });
+  await haltWithUnbalancedZones(scene.cluster, latestPatch('3.5'), 'an alarm');
+  await watchHaltedHop(scene);
+  await expectAdviceLeadsTo(scene, '3.5.31');
+};
+
+export const rotationIsStopped: Story = async ({ scene }) => {
+  const { cluster } = scene;
+  const old = hostsOf(scene).map(({ instanceId }) => instanceId);
+  const execution = await starterOf('RotateInstances')(cluster, { reason: 'advice' });
+  await beforeState(cluster.localAws, 'Terminate the old instance', () => stop(cluster, execution));
+  await cluster.ended(execution);
+  expect(await followAdvice(scene)).toBe(true);
+  expect((await converged(scene)).filter(({ instanceId }) => old.includes(instanceId))).toEqual([]);
 };

@@ -366,6 +366,8 @@ const advice = {
   'advice/rollbackHalts': gatedAt('2.3.7', advised.rollbackFromThreeZeroHalts),
   'advice/secondCrashes': gatedAt('2.3.7', advised.threeZeroCrashes('2 of 3', '2.3.7')),
   'advice/lastCrashes': gatedAt('2.3.7', advised.threeZeroCrashes('3 of 3', '3.0.17')),
+  'advice/unbalanced': gatedAt('3.5.31', advised.zonesAreUnbalanced),
+  'advice/rotation': gatedAt('3.5.31', advised.rotationIsStopped),
   'advice/abandoned': gatedAt('2.3.7', advised.mixedClusterIsAbandoned),
 } satisfies Record<string, Scenario>;
 export const adviceNames = Object.keys(advice) as readonly ScenarioName[];
