@@ -205,6 +205,7 @@ function replaceAllInstances({ machine, holder, props, explain }: HopScope): Cha
 function upgradeMembers(hop: HopScope): Parallel {
   const { machine, holder, props } = hop;
   const { scope } = machine;
+  // No task watches a pause: it can last a day, and an execution's history holds only 25,000 events.
   const pauseSeconds = '$.pauseBetweenMembersSeconds';
   const afterMember = { ...holder, hop: '$.hop', previous: '$.next.member' } as const;
   // If the choice follows the wait for health at once, both share one query (tasks/upgrade/decide/earlyChoice.ts).

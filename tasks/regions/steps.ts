@@ -6,9 +6,10 @@ import { environment, memberHealthyTimeoutMs } from '../aws/environment.ts';
 import { readGroup, readGroups, setDesiredCapacity } from '../aws/group.ts';
 import { audit, putTiming, readLock, readRegionChange, readTiming } from '../aws/record.ts';
 import type { Handler } from '../operations.ts';
+import { commandMember } from '../shared/commandMember.ts';
 import { stayingIds, stayingInstances } from '../shared/decide/group.ts';
 import { listedNames, type MemberReport } from '../shared/decide/memberReports.ts';
-import { amendLock, noteStep, renewLease, startUnderLock } from '../shared/lease.ts';
+import { amendLock, noteStep, renewLease } from '../shared/lease.ts';
 import { failIfLost, readPlannedGroups } from '../shared/lostInstances.ts';
 import { readOwnRecord, writeOwnRecord } from '../shared/operationRecord.ts';
 import { describeMembers } from '../shared/queryAgents.ts';
@@ -119,12 +120,12 @@ function selectMembers(reports: readonly MemberReport[]): readonly string[] {
 
 /**
  * Sends the command to wait until the member uses the new timing. Agents restart the members one by one.
- * @throws Fault as startUnderLock
+ * @throws Fault as commandMember
  */
 export const awaitTiming: Handler<'awaitTiming'> = async (task) => {
   const { heartbeatIntervalMs, electionTimeoutMs } = task.timing;
   const timeoutMs = restartsTimeoutMs(task.timing, memberHealthyTimeoutMs());
-  return startUnderLock(task, task.member, {
+  return commandMember(task, task.member, {
     command: 'awaitTiming',
     id: `${task.execution.split(':').at(-1)}/${heartbeatIntervalMs}-${electionTimeoutMs}/awaitTiming/${task.member}`,
     input: { timing: { heartbeatIntervalMs, electionTimeoutMs }, timeoutMs },

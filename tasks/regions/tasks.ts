@@ -3,7 +3,7 @@
 import type { RaftTiming } from '#model/process/timing.ts';
 import type { OperationStep } from '#model/record/record.ts';
 import type { MeasuredRoundTrips } from '../../agent/protocol.ts';
-import { commandAccess, lockAccess, type Permissions } from '../shared/permissions.ts';
+import { lockAccess, type Permissions, watchAccess } from '../shared/permissions.ts';
 import type { AgentTask, LockHolder, RedriveInput } from '../shared/tasks.ts';
 
 export interface RegionTasks {
@@ -188,7 +188,7 @@ export const regionTasks: Permissions<RegionTasks> = {
   beginRegionChange: [...lockAccess, 'describeGroup', 'sendCommand'],
   enableRegion: [...lockAccess, 'describeGroup', 'setCapacity'],
   changeTiming: [...lockAccess, 'describeInstances', 'describeGroup', 'sendCommand'],
-  awaitTiming: commandAccess,
+  awaitTiming: watchAccess,
   allowJoining: lockAccess,
   chooseMove: [...lockAccess, 'describeGroup', 'sendCommand', 'setCapacity'],
   addMember: [...lockAccess, 'describeGroup', 'setCapacity'],

@@ -2,7 +2,7 @@
 
 import type { Replacement } from '#model/record/rotationRecord.ts';
 import type { RecordedMember } from '../bootstrap/tasks.ts';
-import { commandAccess, lockAccess, type Permissions } from '../shared/permissions.ts';
+import { lockAccess, type Permissions, watchAccess } from '../shared/permissions.ts';
 import type { AgentTask, Caught, LockHolder, RedriveInput } from '../shared/tasks.ts';
 
 export interface RotationTasks {
@@ -106,10 +106,10 @@ export const replacementTasks: Permissions<
     'terminateInstances',
   ],
   addInstance: [...lockAccess, 'describeGroup', 'setCapacity', 'terminateInstances'],
-  awaitNewMember: commandAccess,
-  awaitNewMemberHealth: commandAccess,
+  awaitNewMember: watchAccess,
+  awaitNewMemberHealth: watchAccess,
   terminateInstance: [...lockAccess, 'describeGroup', 'describeInstances', 'terminateInstances'],
-  awaitMemberGone: commandAccess,
+  awaitMemberGone: watchAccess,
   recordReplacement: lockAccess,
   restoreGroup: [...lockAccess, 'describeGroup', 'setCapacity', 'terminateInstances', 'resumeProcesses'],
 };

@@ -10,7 +10,7 @@ import { audit, readLock, readUpgrade } from '../aws/record.ts';
 import type { Handler } from '../operations.ts';
 import { explain } from './decide/explanation.ts';
 import { type GroupState, stayingIds } from './decide/group.ts';
-import { describeLostQuorum, isMajorityLost, listLeaderless } from './decide/lostQuorum.ts';
+import { describeLostQuorum, isMajorityLost, listLeaderless, namesLostQuorum } from './decide/lostQuorum.ts';
 import type { MemberReport } from './decide/memberReports.ts';
 import {
   describeLost,
@@ -41,16 +41,22 @@ interface LossFacts {
   readonly crash: string | null;
 }
 
-/** @param earlierSilent members that were silent when the wait began */
+interface LossQuery {
+  /** Members that were silent when the wait began. */
+  readonly earlierSilent?: readonly string[] | undefined;
+  /** For the agents' answers. */
+  readonly timeoutMs?: number | undefined;
+}
+
 async function readLossFacts(
   { execution }: LockHolder,
   lock: LockRecord,
-  earlierSilent: readonly string[] = [],
+  { earlierSilent = [], timeoutMs }: LossQuery = {},
 ): Promise<LossFacts> {
   const [groups, upgrade] = await Promise.all([readGroups(), lock.purpose === 'RollingUpgrade' ? readUpgrade() : null]);
   const askedAtMs = Date.now();
   const instanceIds = groups.flatMap(({ instances }) => instances.map(({ instanceId }) => instanceId));
-  const reports = await describeMembers(instanceIds, execution);
+  const reports = await describeMembers(instanceIds, execution, timeoutMs);
   const expected = [...new Set([...(lock.instances ?? []), ...earlierSilent])];
   const silent = listSilent(reports, expected);
   const lost = await readLost([...new Set([...expected, ...silent])], groups);
@@ -82,8 +88,8 @@ async function requireQuorum({ execution }: LockHolder, facts: LossFacts): Promi
  * @returns as `whyReleaseHasFailed`
  * @throws Fault as requireQuorum
  */
-export async function watchMembers(holder: LockHolder, lock: LockRecord): Promise<string | null> {
-  const facts = await readLossFacts(holder, lock).catch(fallBackTo(null));
+export async function watchMembers(holder: LockHolder, lock: LockRecord, timeoutMs?: number): Promise<string | null> {
+  const facts = await readLossFacts(holder, lock, { timeoutMs }).catch(fallBackTo(null));
   if (facts?.crash === null) await requireQuorum(holder, facts);
   return facts?.crash ?? null;
 }
@@ -107,7 +113,7 @@ interface FoundLoss {
 /** Returns the loss that explains a failure; null if the failure halts the operation. */
 async function readLoss(holder: LockHolder, lock: LockRecord, failure: Caught): Promise<FoundLoss | null> {
   const explanation = explain(failure);
-  if (!mayContinueAfter(explanation, lock)) return null;
+  if (!mayContinueAfter(explanation, lock) || namesLostQuorum(explanation.cause)) return null;
   const facts = await readLossFacts(holder, lock);
   if (facts.crash !== null) return null;
   const stale = whyPlanIsStale(facts.lost, facts.groups);
@@ -154,7 +160,7 @@ const isOver = (time: string): boolean => Date.now() >= Date.parse(time);
 export const checkStrength: Handler<'checkStrength'> = async (input) => {
   const { what, deadline, pausesUntil, silence } = input.loss;
   const lock = await renewLease(input);
-  const facts = await readLossFacts(input, lock, silence?.members);
+  const facts = await readLossFacts(input, lock, { earlierSilent: silence?.members });
   if (facts.crash !== null) throw new Fault('MemberNotHealthy', facts.crash);
   await requireQuorum(input, facts);
   // The only instance of a second region that is not measured yet may not join.

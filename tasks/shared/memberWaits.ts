@@ -1,19 +1,20 @@
 /**
  * Tasks that send a command to wait for a membership change. The agent finishes the state.
- * @throws Fault as startUnderLock
+ * @throws Fault as commandMember
  */
 
 import { withDrainMs } from '#model/rules/deadlines.ts';
 import { memberHealthyTimeoutMs } from '../aws/environment.ts';
 import type { Handler } from '../operations.ts';
+import { commandMember } from './commandMember.ts';
 import { commandId } from './decide/commandIds.ts';
 import { withInstances } from './decide/lock.ts';
 import { shortenLabel } from './labels.ts';
-import { amendLock, startUnderLock } from './lease.ts';
+import { amendLock } from './lease.ts';
 
 /** Waits until a new member has joined. An existing member runs the command. */
 export const awaitNewMember: Handler<'awaitNewMember'> = async (task) =>
-  startUnderLock(task, task.observer, {
+  commandMember(task, task.observer, {
     command: 'awaitNewMember',
     // A rotation chooses an instance again if another one has left in its place.
     id: commandId(task.execution, 'awaitNewMember', `${task.old}-${shortenLabel(task.known.join())}`),
@@ -23,7 +24,7 @@ export const awaitNewMember: Handler<'awaitNewMember'> = async (task) =>
 /** Waits until the new member is healthy. The new member runs the command itself. */
 export const awaitNewMemberHealth: Handler<'awaitNewMemberHealth'> = async (task) => {
   await amendLock(task, (lock) => withInstances(lock, [task.newMember.instanceId]));
-  return startUnderLock(task, task.newMember.instanceId, {
+  return commandMember(task, task.newMember.instanceId, {
     command: 'awaitHealthy',
     id: commandId(task.execution, 'awaitHealthy', task.newMember.name),
     input: { members: [], etcdVersion: null, timeoutMs: memberHealthyTimeoutMs() },
@@ -32,7 +33,7 @@ export const awaitNewMemberHealth: Handler<'awaitNewMemberHealth'> = async (task
 
 /** Waits until the old member has drained and left. Another member runs the command. */
 export const awaitMemberGone: Handler<'awaitMemberGone'> = async (task) =>
-  startUnderLock(task, task.leaving.observer, {
+  commandMember(task, task.leaving.observer, {
     command: 'awaitMemberGone',
     id: commandId(task.execution, 'awaitMemberGone', task.leaving.old),
     input: { name: task.leaving.old, timeoutMs: withDrainMs(memberHealthyTimeoutMs()) },

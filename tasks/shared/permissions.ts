@@ -49,3 +49,5 @@ export type Permissions<Tasks> = Readonly<Record<keyof Tasks, readonly Permissio
 export const lockAccess = ['readRecord', 'writeRecord'] as const;
 /** Permissions to send a command under the lock. */
 export const commandAccess = [...lockAccess, 'sendCommand'] as const;
+/** The same for a task that also watches the quorum. */
+export const watchAccess = [...commandAccess, 'describeGroup', 'describeInstances'] as const;

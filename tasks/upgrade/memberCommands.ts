@@ -1,13 +1,13 @@
 /**
  * Tasks that send a hop's command to one member's agent, which finishes the state.
- * @throws Fault as startUnderLock
+ * @throws Fault as commandMember
  */
 import { hopBackup } from '#model/rules/deadlines.ts';
 import type { CommandName, Commands } from '../../agent/protocol.ts';
 import { memberHealthyTimeoutMs } from '../aws/environment.ts';
 import type { Handler } from '../operations.ts';
+import { commandMember } from '../shared/commandMember.ts';
 import { hopCommandId, nameHopBackup } from '../shared/decide/commandIds.ts';
-import { startUnderLock } from '../shared/lease.ts';
 import type { AgentTask } from '../shared/tasks.ts';
 import type { HopMember } from './tasks.ts';
 
@@ -56,5 +56,5 @@ function send<Name extends CommandName>(
   input: Commands[Name]['input'],
 ): Promise<{ commandId: string }> {
   const id = hopCommandId(task.execution, command, task.hop, task.member);
-  return startUnderLock(task, task.member, { command, id, input });
+  return commandMember(task, task.member, { command, id, input });
 }

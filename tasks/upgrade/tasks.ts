@@ -1,7 +1,7 @@
 /** Tasks of RollingUpgrade and UpgradeHop. Hops that replace instances also call tasks of `rotation`. */
 import type { ReportedVersion } from '../../agent/protocol.ts';
 import type { CheckedRotation } from '../rotation/tasks.ts';
-import { commandAccess, lockAccess, type Permissions } from '../shared/permissions.ts';
+import { lockAccess, type Permissions, watchAccess } from '../shared/permissions.ts';
 import type { AgentTask, HealthReport, LockHolder, NextMember, RedriveInput } from '../shared/tasks.ts';
 
 export interface UpgradeTasks {
@@ -230,18 +230,18 @@ export const upgradeTasks: Permissions<UpgradeTasks> = {
   ],
   beginUpgrade: settingRepairs,
   chooseHop: [...settingRepairs, 'sendCommand', 'listReleases'],
-  installRelease: commandAccess,
+  installRelease: watchAccess,
   allowJoiningAs: lockAccess,
   stopJoining: lockAccess,
   chooseMember: [...lockAccess, 'describeGroup', 'sendCommand'],
-  upgradeMember: commandAccess,
-  checkAlarms: [...commandAccess, 'describeGroup', 'describeInstances', 'describeAlarms'],
-  backUpMember: commandAccess,
-  deleteV2Keys: commandAccess,
-  checkV2Store: commandAccess,
-  prepareDowngrade: commandAccess,
-  awaitClusterVersion: commandAccess,
-  takeRaftSnapshot: commandAccess,
+  upgradeMember: watchAccess,
+  checkAlarms: [...watchAccess, 'describeAlarms'],
+  backUpMember: watchAccess,
+  deleteV2Keys: watchAccess,
+  checkV2Store: watchAccess,
+  prepareDowngrade: watchAccess,
+  awaitClusterVersion: watchAccess,
+  takeRaftSnapshot: watchAccess,
   recordHop: settingRepairs,
   finishUpgrade: [...lockAccess, 'describeGroup'],
 };

@@ -43,5 +43,8 @@ export function listLeaderless(reports: readonly MemberReport[]): readonly strin
     .map(({ instanceId }) => instanceId);
 }
 
-export const describeLostQuorum = (why: string): string =>
-  `the cluster has no quorum: ${why}. Run status: it says whether the members can return, or the cluster needs RecoverCluster`;
+const advice = 'Run status: it says whether the members can return, or the cluster needs RecoverCluster';
+
+export const describeLostQuorum = (why: string): string => `the cluster has no quorum: ${why}. ${advice}`;
+
+export const namesLostQuorum = (cause: string): boolean => cause.includes(advice);

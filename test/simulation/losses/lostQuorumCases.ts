@@ -12,7 +12,7 @@ import { groupOf } from '../../cluster/support/group.ts';
 import { beforeState } from '../../cluster/support/lambdas.ts';
 import { spread } from '../../cluster/support/regionMembers.ts';
 import { until } from '../schedules/waits.ts';
-import { lose, losses, minuteMs, to } from './support.ts';
+import { freeze, lose, losses, minuteMs, to } from './support.ts';
 
 const withAlarms: Partial<TestClusterOptions> = { settings: gated, opened: createAlarms };
 const twoRegions: Partial<TestClusterOptions> = { members: [3, 0], roundTripMs: 25 };
@@ -53,6 +53,29 @@ test.each<[string, keyof typeof losses, string, object, Partial<TestClusterOptio
   await sleep(minuteMs);
   await succeeds(cluster.ended(await starterOf('RecoverCluster')(cluster, {})));
   await until(async () => ((await groupOf(cluster)).suspended.length === 0 ? null : 'a process is suspended'));
+});
+
+test.each([
+  ['RollingUpgrade', 'before', 'Upgrade member 2 of 3', { to }],
+  ['RollingUpgrade', 'during', 'Upgrade member 2 of 3', { to }],
+  ['RotateInstances', 'during', 'Wait until a new member has joined', { reason: 'test' }],
+])('%s halts without a quorum if the host of a command dies %s "%s"', async (machine, when, state, request) => {
+  const cluster = await createCluster({ memberHealthyTimeoutSeconds: 900, events: false });
+  const { instances } = await groupOf(cluster);
+  const execution = await starterOf(machine)(cluster, request);
+  let dying: Promise<unknown> | undefined;
+  await beforeState(cluster.localAws, state, ({ input }) => {
+    const { member, observer = member } = input as { member?: string; observer?: string };
+    const survivor = instances.find((id) => id !== observer);
+    const freezeOthers = () => Promise.all(instances.filter((id) => id !== survivor).map((id) => freeze(cluster, id)));
+    if (when === 'before') return freezeOthers();
+    dying = sleep(1_000).then(freezeOthers);
+  });
+  await dying;
+  const sinceMs = Date.now();
+  const { cause } = await cluster.ended(execution);
+  expect(Date.now() - sinceMs).toBeLessThan(2 * minuteMs);
+  expect(cause).toMatch(/no quorum.*RecoverCluster/);
 });
 
 test('the status and the refusal of a recovery name the upgrade that has yet to notice the lost quorum', async () => {
