@@ -10,7 +10,7 @@ import { shortenLabel } from '../shared/labels.ts';
 import { noteStep, renewLease } from '../shared/lease.ts';
 import { dismissMember, readPlannedGroups } from '../shared/lostInstances.ts';
 import { readOwnRecord } from '../shared/operationRecord.ts';
-import { betweenStepsMs, describeMembers, retryTransientProblems } from '../shared/queryAgents.ts';
+import { describeMembers, retryBetweenMembers } from '../shared/queryAgents.ts';
 import { awaitLaunch } from './awaitLaunch.ts';
 import { countMembersAt, findStart } from './decide/regionLayout.ts';
 import { buildStep, chooseMove as decideMove, listUnusedCapacity, numberMove } from './decide/regionMove.ts';
@@ -25,11 +25,12 @@ export const chooseMove: Handler<'chooseMove'> = async (input) => {
   const { execution, token, stateInput } = input;
   await renewLease(input);
   const record = await readOwnRecord('regions', token);
-  const { choice, groups } = await retryTransientProblems(async () => {
+  const { choice, groups } = await retryBetweenMembers(async (timeoutMs) => {
     const groups = await readPlannedGroups(input);
-    const choice = decideMove({ record, groups, reports: await describeMembers(stayingIds(groups), execution) });
+    const reports = await describeMembers(stayingIds(groups), execution, timeoutMs);
+    const choice = decideMove({ record, groups, reports });
     return { answer: { choice, groups }, passing: choice.problems };
-  }, betweenStepsMs);
+  });
   if (choice.verdict === 'halted')
     throw new Fault(
       'MemberNotHealthy',

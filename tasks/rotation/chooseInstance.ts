@@ -9,7 +9,7 @@ import { whyMembersAreMissing } from '../shared/decide/strength.ts';
 import { noteStep, renewLease } from '../shared/lease.ts';
 import { readPlannedGroups } from '../shared/lostInstances.ts';
 import { readOwnRecord, writeOwnRecord } from '../shared/operationRecord.ts';
-import { betweenStepsMs, describeMembers, retryTransientProblems } from '../shared/queryAgents.ts';
+import { describeMembers, retryBetweenMembers } from '../shared/queryAgents.ts';
 import type { LockHolder } from '../shared/tasks.ts';
 import {
   countUsualMembers,
@@ -38,13 +38,13 @@ export const handler: Handler<'chooseInstance'> = async (input) => {
     ...healthProblems(reports),
     ...stuckNamesProblems(record, reports),
   ];
-  const { groups, reports } = await retryTransientProblems(async () => {
+  const { groups, reports } = await retryBetweenMembers(async (timeoutMs) => {
     const groups = await readPlannedGroups(input);
-    const reports = await describeMembers(listSettledInAllGroups(record, groups), input.execution);
+    const reports = await describeMembers(listSettledInAllGroups(record, groups), input.execution, timeoutMs);
     const missing = whyMembersAreMissing(groups, reports, countUsualMembers(record, groups));
     if (missing !== null && allowsRepairs) throw new Fault('InstanceLost', missing);
     return { answer: { groups, reports }, passing: listProblems(reports) };
-  }, betweenStepsMs);
+  });
   // Only after the retries: a member that misses one check is not sick.
   const sick = mayBeRemedy ? findSickInstance(record, reports) : null;
   const problems = listProblems(withoutInstance(reports, sick));

@@ -13,11 +13,8 @@ import type { MemberReport } from './decide/memberReports.ts';
  * answer.
  */
 const retryForMs = 20_000;
-/**
- * The same between two steps of an operation, which would otherwise halt until an operator resumes it. The last query
- * can take another 45 s. Together, this is shorter than the timeout of the Lambda function.
- */
-export const betweenStepsMs = 35_000;
+/** The same between two steps of an operation, which would otherwise halt until an operator resumes it. */
+const betweenStepsMs = 35_000;
 /** The history shows nothing while a task runs, and has to name the reason for a wait within a minute. */
 const reportWithinMs = 55_000;
 /** Each query is a Run Command for each member, so the pause grows by this much each time. */

@@ -6,7 +6,7 @@ import { readResumableLockFacts } from './lockHolder.ts';
 import { surveyMembers } from './queryAgents.ts';
 
 /** Reads all facts for the decisions of an operation at the same time. */
-export async function readFacts(execution: string): Promise<ClusterFacts> {
+export async function readFacts(execution: string, timeoutMs?: number): Promise<ClusterFacts> {
   const [bootstrap, { lock, holderEnded }, rotation, upgrade, groups] = await Promise.all([
     readBootstrap(),
     readResumableLockFacts(execution),
@@ -14,7 +14,7 @@ export async function readFacts(execution: string): Promise<ClusterFacts> {
     readUpgrade(),
     readGroups(),
   ]);
-  const surveys = await surveyMembers(stayingIds(groups), execution);
+  const surveys = await surveyMembers(stayingIds(groups), execution, timeoutMs);
   return {
     bootstrap,
     lock,

@@ -8,7 +8,7 @@ import { withSummary } from '../shared/decide/withSummary.ts';
 import { renewLease } from '../shared/lease.ts';
 import { readPlannedGroups } from '../shared/lostInstances.ts';
 import { readOwnRecord, writeOwnRecord } from '../shared/operationRecord.ts';
-import { betweenStepsMs, retryTransientProblems } from '../shared/queryAgents.ts';
+import { retryBetweenMembers } from '../shared/queryAgents.ts';
 import { readFacts } from '../shared/readFacts.ts';
 import { hopName, plainHop } from './decide/hop.ts';
 import { summarizeHop } from './decide/summaries.ts';
@@ -32,15 +32,15 @@ export const handler: Handler<'chooseHop'> = async (input) => {
   const record = await readOwnRecord('upgrade', token);
   // A rollback keeps the v2 keys accessible, and may be the cure for a member that cannot list them.
   const listV2Problems = record.current?.back ? () => [] : v2Problems;
-  const facts = await retryTransientProblems(async () => {
+  const facts = await retryBetweenMembers(async (timeoutMs) => {
     await readPlannedGroups(input);
-    const current = await readFacts(execution);
+    const current = await readFacts(execution, timeoutMs);
     if (lock.allowsRepairs) requireAllMembers(current, request);
     return {
       answer: current,
       passing: [...listSilentMembers(current).map(({ problem }) => problem), ...listV2Problems(current)],
     };
-  }, betweenStepsMs);
+  });
   const silent = listSilentMembers(facts);
   if (silent.length > 0)
     throw new Fault(
