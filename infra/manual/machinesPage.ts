@@ -66,12 +66,18 @@ const readDefinition = (name: MachineName): Definition => parseDefinition(resolv
 const picturePath = (name: MachineName): string => `graphs/${name}.svg`;
 
 /** For each path from the project's folder, the function that draws it. */
-export const machinePictures: Readonly<Record<string, () => Promise<string>>> = Object.fromEntries(
-  [...operatorMachines, ...innerMachines].map((name) => [
+export const machinePictures: Readonly<Record<string, () => Promise<string>>> = Object.fromEntries([
+  ...[...operatorMachines, ...innerMachines].map((name) => [
     `docs/${picturePath(name)}`,
     () => drawMachine(readDefinition(name)),
   ]),
-);
+  ['docs/graphs/UpgradeHopWithAlarms.svg', drawHopWithAlarms],
+]);
+
+function drawHopWithAlarms(): Promise<string> {
+  const { UpgradeHop } = createAllMachines(parseSettings({ upgradeAlarms: ['errors'] }));
+  return drawMachine(parseDefinition(resolveDefinition(UpgradeHop)));
+}
 
 /** The whole text of docs/state-machines.md. */
 export function machinesPage(): string {
