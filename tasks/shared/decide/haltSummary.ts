@@ -44,7 +44,9 @@ export function summarizeHalt(execution: string, failure: Explanation, context: 
 
 /** As summarizeHalt, for the execution of an internal machine. Its parent may continue, so it gives no advice. */
 export function summarizeFailedStep(parent: string, failure: Explanation, lock: HaltContext['lock']): string {
-  const what = describeFailure(failure, lock?.holder === parent ? lock : null);
+  // A reader would take the member of the step for the lost one.
+  const namesStep = lock?.holder === parent && failure.error !== 'InstanceLost';
+  const what = describeFailure(failure, namesStep ? lock : null);
   return `Step failed${what}. The execution of ${getMachineName(parent)} decides whether the operation continues. ${seeStatus}.`;
 }
 
