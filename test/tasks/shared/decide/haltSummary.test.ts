@@ -62,14 +62,14 @@ test.each([...Object.keys(faults), 'States.Timeout', 'TypeError'])(
   },
 );
 
-test('a failed hop leaves the advice to its upgrade, which may continue', () => {
+test.each([
+  ['MemberNotUpgraded', true],
+  ['InstanceLost', false],
+])('a hop that fails with %s leaves the advice to its upgrade, which may continue', (error, namesMember) => {
   const holder = arnOf('RollingUpgrade');
-  const summary = summarizeFailedStep(
-    holder,
-    { error: 'InstanceLost', cause: '' },
-    partly<LockRecord>({ holder, step }),
-  );
-  expect(summary).toMatch(/i-c8f6.*RollingUpgrade.*status/);
+  const summary = summarizeFailedStep(holder, { error, cause: '' }, partly<LockRecord>({ holder, step }));
+  expect(summary).toMatch(/RollingUpgrade.*status/);
+  expect(summary.includes('i-c8f6')).toBe(namesMember);
   expect(summary).not.toMatch(/Halted|Redrive/);
   expect(splitSummary(`${summary}${detailsMark}lost`).details).toBe('lost');
 });
