@@ -2,7 +2,6 @@
 import { Fault } from '#model/reports/faults.ts';
 import { holdsLock, isLapsedDrill } from '#model/rules/lockRules.ts';
 import { whyNotStop } from '#model/rules/stopping.ts';
-import { isTerminating } from '../../clients/aws/group.ts';
 import type { ClusterState } from '../../duties/ground/view/clusterView.ts';
 import { findPeer } from '../../duties/ground/view/peers.ts';
 import { toStopFacts } from '../../duties/stopping/stopFacts.ts';
@@ -49,11 +48,8 @@ async function readOthers(context: CommandContext): Promise<readonly OtherMember
   const [view, runs] = await Promise.all([context.readClusterView('fresh'), readWhetherDrillRuns(context)]);
   if (runs !== true) return runs === false ? 'the drill has ended' : 'the lock cannot be read';
   if (view.state === null) return view.reason;
-  const instances = view.state.regions.flatMap(({ group }) => group?.instances ?? []);
-  const terminating = instances.filter(isTerminating).map((instance) => instance.instanceId);
   const obstacle =
-    whyNotStop('drill', { ...toStopFacts(view, instanceId), terminating }) ??
-    (await context.interventions.readObstacle('drill'));
+    whyNotStop('drill', toStopFacts(view, instanceId)) ?? (await context.interventions.readObstacle('drill'));
   return obstacle ?? listMembersBesides(instanceId, view.state);
 }
 

@@ -21,9 +21,8 @@ import { writesOldNames } from '#model/record/adoption.ts';
 import type { KnownMember } from '#model/rules/knownMembers.ts';
 import { listTooSlowForNames } from '#model/rules/shedding.ts';
 import { securePort } from '#model/security/transport.ts';
-import { isTerminating } from '../../clients/aws/group.ts';
 import type { Dns, DnsState, ReconcileFacts } from '../ground/services/dns.ts';
-import type { ClusterState } from '../ground/view/clusterView.ts';
+import { type ClusterState, listTerminating } from '../ground/view/clusterView.ts';
 
 export interface Exceptions {
   /** Instance id of a member that leaves. Clients no longer get it, also if its group still reports it as in service. */
@@ -48,9 +47,7 @@ export function buildDnsFacts(
   const { settings, members, instances: known, regions, version, transport, adoption } = state;
   const findAddress = (name: string) => known.find(({ instanceId }) => instanceId === name)?.address;
   const { hostedZone, recordTtlSeconds, legacyNames, loadBalancer, takeoverRequestedAt } = settings;
-  const instances = regions.flatMap(({ group }) => group?.instances ?? []);
-  const terminating = instances.filter(isTerminating);
-  const going = new Set(terminating.map(({ instanceId }) => instanceId));
+  const going = new Set(listTerminating(regions));
   const tooSlow = listTooSlowForNames(members);
   // A member that has not started has no name.
   const isHidden = ({ id, name, differs }: KnownMember) =>

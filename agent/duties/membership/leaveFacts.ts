@@ -14,7 +14,7 @@ import { describeError } from '../../host/errors.ts';
 import type { AgentContext } from '../ground/context.ts';
 import { mayHoldMember } from '../ground/disk.ts';
 import { whyStoppedByRecovery } from '../ground/diskState.ts';
-import type { ClusterState, ClusterView } from '../ground/view/clusterView.ts';
+import { type ClusterState, type ClusterView, listTerminating } from '../ground/view/clusterView.ts';
 
 /** @throws Error if the record does not answer */
 export async function readInstanceFacts(context: AgentContext, done: LeaveProgress): Promise<LeavingInstance> {
@@ -56,6 +56,8 @@ async function readFactsWithQuorum({ identity, record }: AgentContext, state: Cl
   const leaving = await Promise.all(names.map((name) => record.isLeaving(name)));
   return {
     hasQuorum: true,
+    restarting: state.drained ?? null,
+    terminating: listTerminating(state.regions),
     memberId: own?.id ?? null,
     members,
     leaderId,

@@ -8,7 +8,7 @@ import { nameMember, selectOwnMembers } from './knownMembers.ts';
 import { decideLeave, type LeaveFacts } from './mayLeave.ts';
 import { quorum } from './membership.ts';
 import { type OtherMember, reachesFurther } from './recovery.ts';
-import { whyNotStop } from './stopping.ts';
+import { whyClientsNeedIt, whyNotStop } from './stopping.ts';
 
 export interface LeavingInstance {
   readonly instanceId: string;
@@ -37,6 +37,10 @@ export interface WithQuorum extends Omit<LeaveFacts, 'handedOver'> {
   readonly hasQuorum: true;
   /** Names of the members whose agents have noted that they leave too. Only read if no member is wanted. */
   readonly leavers: readonly string[];
+  /** Name of the member that is drained for a restart. */
+  readonly restarting: string | null;
+  /** Ids of the instances that their groups terminate. */
+  readonly terminating: readonly string[];
 }
 
 export interface WithoutQuorum {
@@ -110,7 +114,7 @@ function decideWithQuorum(cluster: WithQuorum, done: LeaveProgress): LeaveStep {
   const own = cluster.members.find(({ id }) => id === cluster.memberId);
   if (action === 'wait') return { action, reason };
   if (action === 'go' || own === undefined) return { action: 'go', reason };
-  const needed = whyStay(cluster);
+  const needed = whyStay(cluster) ?? whyNoMemberTakesClients(cluster);
   if (needed !== null) return { action: 'wait', reason: needed };
   // Clients that still use this address would get connection errors.
   if (!done.drained) return { action: 'drain', reason: 'draining: clients use the other members' };
@@ -131,6 +135,13 @@ function whyStay({ members, memberId, wanted, leavers }: WithQuorum): string | n
   const left = selectOwnMembers(members).filter(({ id, isLearner }) => !isLearner && id !== memberId);
   if (left.length === 0 || wanted > 0 || left.some(({ name }) => leavers.includes(name))) return null;
   return `the agents of ${left.map(nameMember).join(', ')} have not confirmed that they leave: this member waits until their instances are terminated, and then stores the data`;
+}
+
+/** While the only voter that stays is drained, those that leave would only pass the clients to each other. */
+function whyNoMemberTakesClients({ members, memberId, restarting, terminating }: WithQuorum): string | null {
+  const drained = members.find(({ id, name }) => name === restarting && id !== memberId);
+  if (drained === undefined || whyClientsNeedIt({ ownId: drained.id, members, terminating }) === null) return null;
+  return `only ${drained.name} can take the clients, and it restarts`;
 }
 
 function decideWithoutQuorum(cluster: WithoutQuorum, instanceId: string): LeaveStep {

@@ -47,13 +47,16 @@ const purposes = {
    * A wrong setting must stop only one member. It waits for no learner, which may need the setting, and for no foreign
    * member, which no agent repairs.
    */
-  settings: { checks: [whyOwnVoterIsDown, whyOtherDataDiffers, whyOthersAreNoQuorum], exemptions: [mayRestoreLeader] },
+  settings: {
+    checks: [whyOwnVoterIsDown, whyOtherDataDiffers, whyOthersAreNoQuorum, whyClientsNeedIt],
+    exemptions: [mayRestoreLeader],
+  },
   /** Renewed certificates that etcd reads only at its start. They could expire before differing data is replaced. */
   certificates: { checks: [whyOwnVoterIsDown, whyOthersAreNoQuorum], exemptions: [mayRestoreLeader] },
   /** A higher quota under the alarm NOSPACE, which it ends. */
   settingsWithoutSpace: { checks: [whyOthersAreNoQuorum], exemptions: [mayRestoreLeader] },
   /** Also this member must be healthy: before 3.6.5, it corrupts a database that a snapshot is replacing. */
-  defragmentation: { checks: [whyOwnMemberIsUnsound, whyOthersAreNoQuorum] },
+  defragmentation: { checks: [whyOwnMemberIsUnsound, whyOthersAreNoQuorum, whyClientsNeedIt] },
   /** etcd keeps running, but serves nothing during `HashKV`. Its own data may differ. */
   hash: { checks: [whyVoterIsDown, whyOthersAreNoQuorum] },
   /** Under NOSPACE, while etcd runs. No write succeeds anyway, and another member may be down for long. */
@@ -123,6 +126,13 @@ function whyQuorumNeedsIt(facts: ListedFacts): string | null {
 /** The only voter has no other way to restart than with an interruption. */
 function whyOthersAreNoQuorum(facts: ListedFacts): string | null {
   return listOtherVoters(facts).length === 0 ? null : whyQuorumNeedsIt(facts);
+}
+
+/** Its drain would give the clients to members that are about to stop. */
+export function whyClientsNeedIt(facts: ListedFacts): string | null {
+  const others = listOtherVoters(facts);
+  const areAllLeaving = others.length > 0 && others.every(({ name }) => facts.terminating?.includes(name));
+  return areAllLeaving ? 'all other voters are being terminated' : null;
 }
 
 /**

@@ -38,3 +38,12 @@ test.each<[string, Omit<Operation, 'afterSeconds'>, readonly Deployment[]]>([
   (_, operation, deployments) => runPlan({ seed: 1, operation: { ...operation, afterSeconds: 5 }, deployments }),
   900_000,
 );
+
+test.each([1, 2, 3])(
+  'the client keeps a member if a rollback terminates two while the third restarts (seed %i)',
+  (seed) => {
+    const restart = { change: { metricsCidrs: ['10.98.0.0/16'] }, pauseSeconds: 10 };
+    return runPlan({ seed, deployments: [restart, { ...fail([5]), pauseSeconds: 10 }] });
+  },
+  900_000,
+);

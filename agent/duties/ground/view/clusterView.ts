@@ -14,7 +14,7 @@ import type { Need, Signs } from '#model/rules/regionReads.ts';
 import { sumWanted } from '#model/rules/regions.ts';
 import { forgetsLeader } from '#model/versions/lostLeader.ts';
 import { compareVersions } from '#model/versions/versions.ts';
-import type { AutoScalingGroup, Ec2Instance } from '../../../clients/aws/group.ts';
+import { type AutoScalingGroup, type Ec2Instance, isTerminating } from '../../../clients/aws/group.ts';
 import type { ListedMember } from '../../../clients/etcd/etcdClient.ts';
 import { describeError } from '../../../host/errors.ts';
 import type { AgentBasics } from '../basics.ts';
@@ -83,6 +83,13 @@ export type ClusterView =
  * @param need default: `instances`
  */
 export type ReadClusterView = (need?: Need) => Promise<ClusterView>;
+
+/** Returns the ids of the instances that their groups terminate. */
+export function listTerminating(regions: ClusterState['regions']): readonly string[] {
+  return regions
+    .flatMap(({ group }) => group?.instances.filter(isTerminating) ?? [])
+    .map(({ instanceId }) => instanceId);
+}
 
 /** Returns whether this is the only member. */
 export function isAlone(view: ClusterView): boolean {

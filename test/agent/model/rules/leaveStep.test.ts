@@ -47,6 +47,14 @@ describe('with a quorum', () => {
     expect(stepOf(cluster(members(kinds)))).toMatchObject({ action: 'remove', stopsFirst });
   });
 
+  test.each([
+    ['i-1', ['i-2', 'i-3'], 'wait'],
+    ['i-1', ['i-2'], 'drain'],
+    [null, ['i-2', 'i-3'], 'drain'],
+  ])('if %s restarts and %j leave, the next step is: %s', (restarting, terminating, action) => {
+    expect(stepOf(cluster(members('vvv'), { restarting, terminating }), { drained: false }).action).toBe(action);
+  });
+
   test('a leader hands over before it stops, and is removed first if it still leads', () => {
     const leads = cluster(members('vvv'), { leaderId: 'id-i-2' });
     expect(stepOf(leads, { handedOver: false }).action).toBe('handOver');

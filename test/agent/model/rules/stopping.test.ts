@@ -27,3 +27,9 @@ test.each<[string, Partial<StopFacts>]>([
   ['another member leads', { leaderId: 'id-b' }],
   ['there are two members', { members: [knownMember('a'), knownMember('b')] }],
 ])('not if %s', (_, changes) => expect(whyNotStop('drill', { ...healthy, ...changes })).not.toBeNull());
+
+test.each(['settings', 'defragmentation'] as const)('a restart for %s needs a voter that stays', (purpose) => {
+  expect(whyNotStop(purpose, { ...healthy, terminating: ['b'] })).toBeNull();
+  expect(whyNotStop(purpose, { ...healthy, terminating: ['b', 'c'] })).not.toBeNull();
+  expect(whyNotStop(purpose, { ...healthy, members: [knownMember('a')] })).toBeNull();
+});
