@@ -49,6 +49,8 @@ interface Run {
 
 /** The agents read the settings and restart the next member well within this time. */
 const quietMs = 75_000;
+/** With a load balancer, a member also waits until its target is unused. */
+const targetDrainMs = 180_000;
 
 export async function playDeployments(simulation: Simulation, plan: Plan): Promise<void> {
   const options = buildCluster(plan);
@@ -67,7 +69,7 @@ export async function playDeployments(simulation: Simulation, plan: Plan): Promi
   for (const deployment of plan.deployments) await deploy(run, deployment);
   if (operation) await completeOperation(run, operation);
 
-  await awaitQuiet(scene);
+  await awaitQuiet(run);
   await client.judge();
   await expectMembers(run, [...firstStarts.keys()]);
   expectRestarts(run, firstStarts);
@@ -154,11 +156,11 @@ function countStarts(scene: Scene): ReadonlyMap<string, number> {
   );
 }
 
-function awaitQuiet(scene: Scene): Promise<void> {
+function awaitQuiet({ scene, expected }: Run): Promise<void> {
   return until(async () => {
     await converged(scene);
     const before = [...countStarts(scene)].join();
-    await sleep(quietMs);
+    await sleep(quietMs + (expected.settings.loadBalancer ? targetDrainMs : 0));
     return [...countStarts(scene)].join() === before ? null : 'members keep starting';
   });
 }
