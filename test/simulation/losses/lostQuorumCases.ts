@@ -5,10 +5,11 @@ import { expect, test } from '@jest/globals';
 import { problemsOf } from '../../../infra/cli/status/problems.ts';
 import { createCluster } from '../../cluster/maintenance/maintainedCluster.ts';
 import { createAlarms, gated } from '../../cluster/support/alarmGate.ts';
-import { succeeds, type TestClusterOptions } from '../../cluster/support/cluster.ts';
+import { succeeds, type TestCluster, type TestClusterOptions } from '../../cluster/support/cluster.ts';
 import { readStatusHere } from '../../cluster/support/console.ts';
 import { starterOf, startUpgrade, stop } from '../../cluster/support/executions.ts';
 import { groupOf } from '../../cluster/support/group.ts';
+import { pause } from '../../cluster/support/instanceFaults.ts';
 import { beforeState } from '../../cluster/support/lambdas.ts';
 import { spread } from '../../cluster/support/regionMembers.ts';
 import { until } from '../schedules/waits.ts';
@@ -55,23 +56,29 @@ test.each<[string, keyof typeof losses, string, object, Partial<TestClusterOptio
   await until(async () => ((await groupOf(cluster)).suspended.length === 0 ? null : 'a process is suspended'));
 });
 
+/** A dead host that Systems Manager still lists. Its commands stay pending, so each takes its whole timeout. */
+async function freezeUnnoticed({ localAws }: TestCluster, instanceId: string): Promise<void> {
+  await localAws.links.set({ from: instanceId, to: 'ssm', cut: true });
+  await pause(localAws, instanceId);
+}
+
 test.each([
-  ['RollingUpgrade', 'before', 'Upgrade member 2 of 3', { to }],
-  ['RollingUpgrade', 'during', 'Upgrade member 2 of 3', { to }],
-  ['RotateInstances', 'during', 'Wait until a new member has joined', { reason: 'test' }],
-])('%s halts without a quorum if the host of a command dies %s "%s"', async (machine, when, state, request) => {
+  ['RollingUpgrade', 'Upgrade member 2 of 3', 'are rejected', { to }],
+  ['RollingUpgrade', 'Upgrade member 2 of 3', 'stay pending', { to }],
+  ['RotateInstances', 'Wait until a new member has joined', 'are rejected', { reason: 'test' }],
+])('%s halts without a quorum if the host of "%s" dies, and its commands %s', async (machine, state, fate, request) => {
   const cluster = await createCluster({ memberHealthyTimeoutSeconds: 900, events: false });
   const { instances } = await groupOf(cluster);
   const execution = await starterOf(machine)(cluster, request);
-  let dying: Promise<unknown> | undefined;
+  let survivor: string | undefined;
   await beforeState(cluster.localAws, state, ({ input }) => {
     const { member, observer = member } = input as { member?: string; observer?: string };
-    const survivor = instances.find((id) => id !== observer);
-    const freezeOthers = () => Promise.all(instances.filter((id) => id !== survivor).map((id) => freeze(cluster, id)));
-    if (when === 'before') return freezeOthers();
-    dying = sleep(1_000).then(freezeOthers);
+    survivor = instances.find((id) => id !== observer);
   });
-  await dying;
+  // The agent has the command by then, so the state first waits for its heartbeat.
+  await sleep(1_000);
+  const kill = fate === 'stay pending' ? freezeUnnoticed : freeze;
+  await Promise.all(instances.filter((id) => id !== survivor).map((id) => kill(cluster, id)));
   const sinceMs = Date.now();
   const { cause } = await cluster.ended(execution);
   expect(Date.now() - sinceMs).toBeLessThan(2 * minuteMs);
