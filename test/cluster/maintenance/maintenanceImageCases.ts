@@ -84,7 +84,9 @@ test('with a pinned image, it replaces only instances with scheduled events, unt
 });
 
 test('it patches one member on arm64, whose image was deregistered', async () => {
-  const cluster = await createCluster({ ...patching, architecture: 'arm64' }, { members: 1 });
+  // The second join waits for the first change to settle, and 15 s as a learner. That takes about 30 s.
+  const settings = { ...patching, architecture: 'arm64', memberHealthyTimeoutSeconds: 60 };
+  const cluster = await createCluster(settings, { members: 1 });
   await foundLongAgo(cluster, latestPatch('3.5'));
   imagesOf(cluster.localAws.context).delete(runningImages(cluster)[0] ?? '');
   const image = publishImage(cluster.localAws, { architecture: 'arm64' });
