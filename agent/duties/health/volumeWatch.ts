@@ -7,11 +7,11 @@ import { formatMebibytes, mebibyte } from '#model/data/volumeSpace.ts';
 import { isAt } from '#model/dns/addresses.ts';
 import { answersReads } from '#model/rules/health.ts';
 import { volumeFaultHeading, whyReplacementMustWait } from '#model/rules/volumeFault.ts';
-import { isTerminating } from '../../clients/aws/group.ts';
 import type { VolumeFault } from '../../host/dataVolume.ts';
 import { describeError } from '../../host/errors.ts';
 import { freeBytes } from '../../host/files.ts';
 import type { AgentContext } from '../ground/context.ts';
+import { listTerminating } from '../ground/view/clusterView.ts';
 import { readInterventionPauseReason } from '../ground/view/operationLock.ts';
 
 export const watchVolumeEveryMs = 10_000;
@@ -128,7 +128,7 @@ async function readReasonToWait(context: AgentContext, need?: 'fresh'): Promise<
   const others = [...new Set([...listed, ...inGroups.map((one) => one.instanceId)])].filter(
     (id) => id !== identity.instanceId,
   );
-  const terminating = inGroups.filter(isTerminating).map((one) => one.instanceId);
+  const terminating = listTerminating(regions);
   const leaves = await Promise.all(others.map((id) => terminating.includes(id) || record.isLeaving(id)));
   return whyReplacementMustWait({
     members,
