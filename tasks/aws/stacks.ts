@@ -3,6 +3,7 @@ import {
   CloudFormationClient,
   DescribeStacksCommand,
   paginateListStackResources,
+  type Stack,
   UpdateTerminationProtectionCommand,
 } from '@aws-sdk/client-cloudformation';
 import { inOwnRegion } from './clients.ts';
@@ -10,25 +11,28 @@ import { listed } from './pages.ts';
 
 const client = inOwnRegion(() => new CloudFormationClient({}));
 
+async function describeStack(StackName: string): Promise<Stack | undefined> {
+  const { Stacks } = await client().send(new DescribeStacksCommand({ StackName }));
+  return Stacks?.[0];
+}
+
 /**
  * Returns the status of a stack, such as `CREATE_IN_PROGRESS`.
  * @param StackName or id
  */
 export async function stackStatus(StackName: string): Promise<string> {
-  const { Stacks } = await client().send(new DescribeStacksCommand({ StackName }));
-  return Stacks?.[0]?.StackStatus ?? '';
+  return (await describeStack(StackName))?.StackStatus ?? '';
 }
 
 /** Returns whether CloudFormation rolls back the current operation of a stack if it fails. */
 export async function rollsBack(StackName: string): Promise<boolean> {
-  const { Stacks } = await client().send(new DescribeStacksCommand({ StackName }));
-  return Stacks?.[0]?.DisableRollback !== true;
+  return (await describeStack(StackName))?.DisableRollback !== true;
 }
 
-/** Returns an output of the stack's last completed deployment; undefined if CloudFormation reports none. */
-export async function readOutput(StackName: string, key: string): Promise<string | undefined> {
-  const { Stacks } = await client().send(new DescribeStacksCommand({ StackName }));
-  return Stacks?.[0]?.Outputs?.find(({ OutputKey }) => OutputKey === key)?.OutputValue;
+/** Returns the outputs of the stack's last completed deployment, as far as CloudFormation reports them. */
+export async function readOutputs(StackName: string): Promise<Readonly<Record<string, string | undefined>>> {
+  const outputs = (await describeStack(StackName))?.Outputs ?? [];
+  return Object.fromEntries(outputs.map(({ OutputKey = '', OutputValue }) => [OutputKey, OutputValue]));
 }
 
 export function listLogicalIds(StackName: string): Promise<readonly string[]> {

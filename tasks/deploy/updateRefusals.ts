@@ -5,8 +5,9 @@ import { environment } from '../aws/environment.ts';
 import { findGroup } from '../aws/group.ts';
 import { placedInstances } from '../aws/instanceTypes.ts';
 import { findSettings, readAdoption, readBackup, readBootstrap, readSettings, readTransport } from '../aws/record.ts';
-import { listLogicalIds, readOutput, rollsBack } from '../aws/stacks.ts';
-import { listAddressRefusals } from './decide/addressChange.ts';
+import { listPortsOfRules } from '../aws/securityGroups.ts';
+import { listLogicalIds, readOutputs, rollsBack } from '../aws/stacks.ts';
+import { type AddressProperties, listAddressRefusals } from './decide/addressChange.ts';
 import { adoptionChangeRefusal } from './decide/adoptionDeployment.ts';
 import { rollbackRefusal } from './decide/groupSizes.ts';
 import { whyAdoptIsNeeded } from './decide/operationConflicts.ts';
@@ -29,7 +30,7 @@ export async function refusalsOfUpdate(region: string, event: CustomResourceEven
     await whyRegionIsNeeded(event.ResourceProperties),
     ...(await refusalsOfPlacement(region, event.OldResourceProperties ?? {}, event.ResourceProperties)),
     await whyAdoptionIsDisturbed(event),
-    ...(await readAddressRefusals(event)),
+    ...(await readAddressRefusals(region, event)),
     await whyVolumeIsTooSmall(event),
     await whyRollbackIsUnsafe(region, event),
     ...(await listOperationConflicts(region, event)),
@@ -71,15 +72,22 @@ async function readStageRefusal(event: CustomResourceEvent): Promise<string | nu
 }
 
 /** Only the home region judges the addresses. A cluster that is switched off has them too. */
-async function readAddressRefusals(event: CustomResourceEvent): Promise<Refusals> {
+async function readAddressRefusals(region: string, event: CustomResourceEvent): Promise<Refusals> {
   const { OldResourceProperties: old = {}, ResourceProperties: wanted, StackId } = event;
   const settings = wanted.Regions && wanted.HostedZoneName ? await readSettings() : null;
   if (settings === null) return [];
   const [bootstrap, transport, adoption] = await Promise.all([readBootstrap(), readTransport(), readAdoption()]);
-  // Before 1.3, only this output shows the setting `tls`.
-  const endpoints = old.Tls === undefined ? await readOutput(StackId, 'ClientEndpoints') : undefined;
-  const published = { ...old, ...(endpoints && { Tls: String(endpoints.startsWith('https:')) }) };
-  return listAddressRefusals({ old: published, wanted, settings, bootstrap, transport, adoption });
+  const earlier = old.Tls === undefined ? await readEarlierAddresses(region, StackId, transport !== null) : {};
+  return listAddressRefusals({ old: { ...old, ...earlier }, wanted, settings, bootstrap, transport, adoption });
+}
+
+/** Reads from the stack what the preflight's properties lack before 1.3. Only a migration to TLS adds a port in use. */
+async function readEarlierAddresses(region: string, stackId: string, hasMigrated: boolean): Promise<AddressProperties> {
+  const { ClientEndpoints: endpoints, SecurityGroupId: groupId } = await readOutputs(stackId);
+  return {
+    ...(endpoints && { Tls: String(endpoints.startsWith('https:')) }),
+    ...(hasMigrated && groupId && { ClientPorts: (await listPortsOfRules(region, groupId, 'clients')).join() }),
+  };
 }
 
 async function whyAdoptionIsDisturbed({

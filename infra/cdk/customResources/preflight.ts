@@ -174,6 +174,7 @@ const readingAccount = joined(
     'ec2:DescribeInstanceTypeOfferings',
     'ec2:DescribeInstanceTypes',
     'ec2:DescribeNatGateways',
+    'ec2:DescribeSecurityGroupRules',
     'ec2:DescribeSubnets',
     'ec2:DescribeVpcEndpoints',
     // Route 53 also requires this permission to list the zones of a VPC (Service Authorization Reference:

@@ -119,9 +119,7 @@ function findBesidePort({ old, wanted, transport, adoption }: AddressFacts): End
   if (transport === null || transport.settled === 'plain' || !wanted.ClientPorts) return null;
   // An adoption writes the item too, for a cluster that had TLS all along.
   if (adoption !== null && adoption.beganAt === transport.beganAt) return null;
-  // The template of an earlier release shows only one of the reasons for which it has opened the port.
-  const wasOpen = old.ClientPorts === undefined ? old.Adoption !== undefined : isListed(besidePort, old.ClientPorts);
-  if (!wasOpen || isListed(besidePort, wanted.ClientPorts)) return null;
+  if (!isListed(besidePort, old.ClientPorts) || isListed(besidePort, wanted.ClientPorts)) return null;
   return {
     address: `port-${besidePort}`,
     harm: `close port ${besidePort}, which clients may use since the migration to TLS`,

@@ -54,3 +54,26 @@ test.each([
     expect(await readRefusals(old, { ...old, Tls: 'false' })).toMatch(refusal);
   },
 );
+
+test('over an earlier release, the port of a migration to TLS stays open if the stack has opened it', async () => {
+  const old = { Regions: home, HostedZoneName: 'etcd.internal' };
+  const settings = { hostedZone: { id: 'Z1', name: 'etcd.internal' } };
+  const closePort = () => readRefusals(old, { ...old, ClientPorts: '2379' });
+  const admit = (FromPort: number, Description: string) =>
+    answer({
+      DescribeSecurityGroupRules: [{ NextToken: 'next' }, { SecurityGroupRules: [{ FromPort, Description }] }],
+    });
+  answer({
+    ...recordWith({ settings, bootstrap: { members: [] }, transport: { settled: 'tls' } }),
+    DescribeStacks: { Stacks: [{ Outputs: [{ OutputKey: 'SecurityGroupId', OutputValue: 'sg-1' }] }] },
+  });
+
+  admit(2381, 'clients');
+  expect(await closePort()).toContain('"port-2381"');
+  admit(2379, 'clients');
+  expect(await closePort()).toBe('');
+  admit(2381, 'a rule of the operator');
+  expect(await closePort()).toBe('');
+  answer({ DescribeSecurityGroupRules: awsError('InternalFailure') });
+  await expect(closePort()).rejects.toThrow('refused by AWS');
+});

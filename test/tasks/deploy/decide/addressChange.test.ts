@@ -43,7 +43,6 @@ test.each<[string, Running, AddressProperties]>([
   ['no load balancer', balanced, { LoadBalancer: 'false' }],
   ['closing the port of the migration', { ...migrateTo('tls'), ...twoPorts }, { ClientPorts: '2379' }],
   ['closing it in an adopted cluster', adoptWithTlsSince('a migration'), { ClientPorts: '2379' }],
-  ['closing it after an earlier release', { ...migrateTo('tls'), old: { Adoption: '{}' } }, { ClientPorts: '2379' }],
   ['moving the gateway', { ...migrateTo('tls'), settings: { users } }, { SeparateHttpPort: 'true' }],
   [
     'moving it back',

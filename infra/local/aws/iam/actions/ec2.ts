@@ -68,6 +68,7 @@ export const ec2Actions: Readonly<Record<string, Row>> = {
     'DescribeNatGateways',
     'DescribeRegions',
     'DescribeRouteTables',
+    'DescribeSecurityGroupRules',
     'DescribeSecurityGroups',
     'DescribeSubnets',
     'DescribeVpcEndpoints',
