@@ -1,4 +1,4 @@
-/** RotateCertificateAuthority that is stopped at each of its states, and with other releases of etcd. */
+/** RotateCertificateAuthority that is stopped at each of its states. */
 import { testInSimulation } from './inSimulation.ts';
 
-await testInSimulation('cluster/tls/rotateAuthorityInterruptions.long.test.ts');
+await testInSimulation('cluster/tls/authorityInterruptionCases.ts');

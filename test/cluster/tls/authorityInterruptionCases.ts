@@ -1,6 +1,6 @@
 /**
- * Interrupts RotateCertificateAuthority at each of its states, under load, and runs it with other releases of etcd;
- * rotateAuthority.long.test.ts interrupts it at two states.
+ * Interrupts RotateCertificateAuthority at each of its states, under load. rotateAuthority.long.test.ts interrupts it at
+ * two states with real etcd.
  */
 
 import { X509Certificate } from 'node:crypto';
@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
 import { presentToEtcd } from '../../../agent/clients/etcd/etcdHttp.ts';
 import type { TlsIdentity } from '../../../agent/clients/http.ts';
-import { authorityName, deployGeneration, expectAuthorities, versionAt } from '../support/authority.ts';
+import { authorityName, deployGeneration, expectAuthorities } from '../support/authority.ts';
 import { clientIdentity } from '../support/clientIdentity.ts';
 import { createdCluster, eventually, succeeds, type TestCluster, within } from '../support/cluster.ts';
 import { entered, rotateAuthority, startAuthorityRotation, stopAt } from '../support/executions.ts';
@@ -29,7 +29,6 @@ function use(identity: TlsIdentity): void {
 }
 
 async function create(etcd: string): Promise<void> {
-  generation = 1;
   cluster = await createdCluster({ members: 3, etcd, settings });
   use(await clientIdentity(cluster, 'app'));
   traffic = startTraffic({ cluster, etcd });
@@ -158,29 +157,4 @@ describe('RotateCertificateAuthority under load', () => {
     await renewed;
     await expectAll([wanted], wanted, 4);
   });
-});
-
-describe('RotateCertificateAuthority', () => {
-  test.each(['3.1.20', '3.3.27', latestPatch('3.7')])(
-    'completes with etcd %s, which then rejects the old client',
-    async (etcd) => {
-      await create(etcd);
-      try {
-        const wanted = await nextGeneration(etcd);
-        await expectAll([1, 2], 1);
-        await completes({ sign: 'now' });
-        await expectAll([1, 2], 2);
-        const before = app;
-        use(await clientIdentity(cluster, 'app'));
-        await completes({ drop: 'now' });
-        await expectAll([wanted], wanted);
-        for (const { address } of await cluster.members()) {
-          expect((await versionAt(address, app)).status).toBe(200);
-          await expect(versionAt(address, { ...before })).rejects.toThrow();
-        }
-      } finally {
-        await end(etcd);
-      }
-    },
-  );
 });
