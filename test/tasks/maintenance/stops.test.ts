@@ -1,4 +1,4 @@
-/** What counts as an operator's stop. test/cluster/maintenance/maintenanceStops.long.test.ts stops real executions. */
+/** What counts as an operator's stop. test/cluster/maintenance/maintenanceStopCases.ts stops real executions. */
 import { expect, test } from '@jest/globals';
 import type { UpgradeRecord } from '#model/record/record.ts';
 import { detailsMark } from '#model/reports/faults.ts';
