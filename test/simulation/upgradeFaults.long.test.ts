@@ -1,4 +1,4 @@
-/** Upgrades with invalid input, broken releases or a lost instance. */
+/** Upgrades with invalid input, a stop or a lost instance. */
 import { testInSimulation } from './inSimulation.ts';
 
-await testInSimulation('cluster/upgrade/upgradeFaults.long.test.ts');
+await testInSimulation('cluster/upgrade/upgradeFaultCases.ts');

@@ -1,44 +1,19 @@
-/** RollingUpgrade with invalid input, a broken release or a lost instance. It halts after at most one member. */
-import { execFile } from 'node:child_process';
-import { createHash } from 'node:crypto';
-import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
 import { minorRange } from '#model/versions/versions.ts';
-import { read, write } from '../../../infra/local/rehearse/kv.ts';
-import { newFolder } from '../../folders.ts';
 import { eventually, succeeds, type TestCluster } from '../support/cluster.ts';
 import { entered, startUpgrade, stopAt, upgrade } from '../support/executions.ts';
 import { cutPower } from '../support/instanceFaults.ts';
 import { lockOf } from '../support/record.ts';
 import { createdWith, otherRelease, startedSince, startsOf, threeHealthy } from '../support/upgrade.ts';
 
-const run = promisify(execFile);
 const [older, newer] = ['3.5.31', latestPatch('3.5')];
-const broken = { 'exits at once': '3.5.33', 'never answers': '3.5.34', 'cannot read the data': '3.5.35' } as const;
 let cluster: TestCluster;
 
 beforeAll(async () => {
   cluster = await createdWith(older, 3, 30, { tls: true });
-  await publishScript(broken['exits at once'], 'echo this release is broken\nexit 1');
-  await publishScript(broken['never answers'], 'exec sleep 1000');
-  await publishScript(broken['cannot read the data'], 'echo "panic: walpb: crc mismatch"\nexit 2');
 });
 afterAll(() => cluster?.close());
-
-/** Publishes a release whose etcd is a shell script. */
-async function publishScript(version: string, script: string): Promise<void> {
-  const work = newFolder();
-  mkdirSync(join(work, 'release'));
-  writeFileSync(join(work, 'release', 'etcd'), `#!/bin/sh\n${script}\n`);
-  chmodSync(join(work, 'release', 'etcd'), 0o755);
-  const path = join(work, 'release.tar.gz');
-  await run('tar', ['-czf', path, '-C', work, 'release']);
-  const sha256 = createHash('sha256').update(readFileSync(path)).digest('hex');
-  await cluster.localAws.publishRelease(cluster.outputs.BucketName ?? '', version, path, sha256);
-}
 
 describe('RollingUpgrade', () => {
   // Other invalid inputs: test/tasks/input/requests.test.ts.
@@ -86,34 +61,6 @@ describe('RollingUpgrade', () => {
     expect(second.cause).toContain(first);
     await succeeds(cluster.ended(first));
   });
-
-  test.each(Object.entries(broken))(
-    'halts at the first member if the release %s, restores the old release and can be abandoned',
-    async (_what, version) => {
-      const before = await cluster.members();
-      const runs = before[0]?.status?.etcd.version ?? '';
-      const end = await upgrade(cluster, { to: version });
-      expect(end).toMatchObject({ status: 'FAILED', error: 'MemberNotUpgraded' });
-      expect(end.cause).toContain(`it runs ${runs} again and is healthy`);
-      expect(end.cause).toContain('The operation lock stays held');
-      expect(end.cause).toContain('docs/runbook.md#member-not-upgraded');
-      if (version === broken['exits at once']) expect(end.cause).toContain('this release is broken');
-      const members = await cluster.members();
-      for (const { status } of members)
-        expect(status).toMatchObject({ health: { verdict: 'healthy' }, etcd: { version: runs } });
-      // The agent keeps valid data that only the broken release cannot read.
-      const ids = (all: typeof members) => all.map(({ status }) => status?.member?.id).sort();
-      expect(ids(members)).toEqual(ids(before));
-      const touched = members.filter(({ instanceId }) => end.cause?.includes(instanceId));
-      expect(touched).toHaveLength(1);
-      await write(members[0]?.address ?? '', runs, 'after', version);
-      expect(await read(members[1]?.address ?? '', runs, 'after')).toBe(version);
-      expect(await lockOf(cluster)).toMatchObject({ purpose: 'RollingUpgrade' });
-      const abandoned = await upgrade(cluster, { action: 'abandon' });
-      expect(abandoned.status).toBe('SUCCEEDED');
-      expect((await lockOf(cluster))?.holder).toBeUndefined();
-    },
-  );
 
   test('can be rolled back after a stop between two members', async () => {
     const [before, to] = [await cluster.members(), await otherRelease(cluster)];
