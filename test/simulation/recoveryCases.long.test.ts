@@ -1,4 +1,4 @@
-/** Recoveries that are refused, or begun while members are lost or join. */
+/** Recoveries that are refused, or begun while a member joins. */
 import { testInSimulation } from './inSimulation.ts';
 
-await testInSimulation('cluster/recovery/recoveryCases.long.test.ts');
+await testInSimulation('cluster/recovery/recoveryConflictCases.ts');

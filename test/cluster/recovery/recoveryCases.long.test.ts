@@ -1,10 +1,9 @@
-/** Recoveries that are refused, or begun while members are lost or join. */
+/** Recoveries from a damaged archive, from the last member, and of a cluster without members. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { mostLostWrites } from '#model/record/dormant.ts';
 import { createEtcdClient } from '../../../agent/clients/etcd/etcdClient.ts';
 import { createMemberNotes } from '../../../agent/duties/ground/memberNotes.ts';
-import { historyOf } from '../../../infra/cli/executions/follow.ts';
-import { read, readFolder, write } from '../../../infra/local/rehearse/kv.ts';
+import { read, write } from '../../../infra/local/rehearse/kv.ts';
 import { dnsAgrees } from '../support/afterScenario.ts';
 import {
   archived,
@@ -17,14 +16,12 @@ import {
   terminateThroughEc2,
   writeAll,
 } from '../support/archive.ts';
-import { createdCluster, eventually, succeeds, type TestCluster } from '../support/cluster.ts';
-import { recover, recovered, startRecovery } from '../support/executions.ts';
+import { createdCluster, eventually, type TestCluster } from '../support/cluster.ts';
+import { recover, recovered } from '../support/executions.ts';
 import { gone, leaderFirst, type Member, rejoined, settled, terminate, updateGroup } from '../support/group.ts';
 import { loadDisk, savedDisk } from '../support/instanceFaults.ts';
 import { layoutOf } from '../support/instanceFiles.ts';
-import { holdLambdaOf } from '../support/lambdas.ts';
-import { itemOf, putItem, setInRecord } from '../support/record.ts';
-import { type RecordedState, recordWrites } from './recordedWrites.ts';
+import { itemOf, setInRecord } from '../support/record.ts';
 
 let cluster: TestCluster;
 beforeAll(async () => {
@@ -42,41 +39,6 @@ async function anotherBackup(): Promise<void> {
     return at !== undefined && at !== before;
   });
 }
-
-test('of two operators who restore at once, one is refused', async () => {
-  const [{ address = '' } = {}] = await cluster.members();
-  const [restored] = (await recordWrites(address, etcd, 'both', 2)) as readonly [RecordedState];
-  const to = { revision: restored.revision };
-  await archived(cluster);
-  const ends = await Promise.all([0, 1].map(() => recover(cluster, { to, confirm: 'etcd' })));
-  expect(ends.map(({ status }) => status).sort()).toEqual(['FAILED', 'SUCCEEDED']);
-  const refused = ends.find(({ status }) => status === 'FAILED');
-  expect(refused?.cause).toMatch(/holds? the (operation )?lock|has held the operation lock|another recovery has ended/);
-  const [member] = await settled(cluster, 3, 300_000);
-  expect(await readFolder(member?.address ?? '', etcd, 'both')).toEqual(restored.keys);
-  expect(await countAt(cluster, 'deleted')).toEqual([50, 50, 50]);
-});
-
-test('a recovery is refused while a member does not answer, since it may have newer writes', async () => {
-  const to = await archived(cluster);
-  const [{ instanceId = '' } = {}] = await cluster.members();
-  const agent = cluster.localAws.services.ec2.machine(instanceId)?.agentPid() ?? 0;
-  process.kill(agent, 'SIGSTOP');
-  const { cause } = await recover(cluster, { to, confirm: 'etcd' }).finally(() => process.kill(agent, 'SIGCONT'));
-  expect(cause).toContain(`${instanceId} may hold newer data, and its agent does not answer`);
-});
-
-test('a recovery is refused if EC2 does not answer, or if the archive does not have the time', async () => {
-  const { disturbances } = cluster.localAws.services;
-  const caller = /RecoverCluster|Recovery/;
-  const silent = disturbances.add({ service: 'ec2', operation: 'DescribeInstances', kind: 'error', caller });
-  const { cause } = await recover(cluster, { to: '2026-01-01T00:00Z', confirm: 'etcd' }).finally(silent.remove);
-  expect(cause).toContain('the instances cannot be listed, so members may still run');
-  expect(silent.applied).toBeGreaterThan(0);
-  const at = async (to: string) => (await recover(cluster, { to, confirm: 'etcd' })).cause;
-  expect(await at('2026-01-01T00:00Z')).toContain('the archive has no state from 2026-01-01T00:00:00.000Z or before');
-  expect(await at('2100-01-01T00:00Z')).toContain('is in the future');
-});
 
 test('without the data of the last backup, the one before and the log since restore the same state', async () => {
   await writeAll(cluster, 'older', 10);
@@ -150,36 +112,6 @@ test('a last member that its group terminates leaves its data, and the cluster c
   expect(await countAt(cluster, 'left')).toEqual([20, 20, 20]);
   const [first] = (await cluster.members()) as [Member];
   expect(await revisionAt(first)).toBeGreaterThan(before + mostLostWrites);
-});
-
-test('a member that joins while a recovery has begun is not terminated before its data is stored', async () => {
-  await writeAll(cluster, 'joined', 10);
-  const to = await archived(cluster);
-  const held = holdLambdaOf(cluster.localAws, 'terminateMembers');
-  const execution = await startRecovery(cluster, { to, confirm: 'etcd' });
-  await eventually('all data is stored', async () => held.reached, 120_000);
-  const known = new Set((await cluster.members()).map(({ instanceId }) => instanceId));
-  await updateGroup(cluster, { MaxSize: 4, DesiredCapacity: 4 });
-  const joined = await eventually('a fourth instance', async () =>
-    (await cluster.members()).find(({ instanceId, status }) => !known.has(instanceId) && status !== null),
-  );
-  // As if it had joined before the others stopped.
-  await putItem(cluster, {
-    cluster: 'etcd',
-    item: `started#${joined.instanceId}`,
-    claim: 'a',
-    zone: '',
-    claimedAt: '',
-  });
-  held.release();
-  await succeeds(cluster.ended(execution));
-  const begun = (await historyOf(cluster.states, execution)).filter(
-    ({ stateEnteredEventDetails }) => stateEnteredEventDetails?.name === 'Begin the recovery',
-  );
-  expect(begun).toHaveLength(2);
-  expect((await cluster.members()).map(({ instanceId }) => instanceId)).not.toContain(joined.instanceId);
-  await updateGroup(cluster, { MaxSize: 3, DesiredCapacity: 3 });
-  await settled(cluster, 3, 300_000);
 });
 
 test('a cluster without members starts with an earlier state, which can be undone', async () => {
