@@ -1,6 +1,6 @@
 /** The rows of sickMatrix.ts for lost packets. The members are local processes, in the network namespace of the hosts. */
 import { beforeAll } from '@jest/globals';
-import { expectSurvived, openMatrixCluster, victims } from '../cluster/repair/sickMatrix.ts';
+import { expectSurvived, openMatrixCluster, singleVictims } from '../cluster/repair/sickMatrix.ts';
 import { whyNoGo } from '../goProgram.ts';
 import { testIf } from '../jest/lifecycle.ts';
 import { ofImage } from './image.ts';
@@ -14,7 +14,7 @@ function runApart(...command: string[]): Promise<string> {
 
 beforeAll(() => runApart(...ofImage('usr/bin/ip'), 'link', 'set', 'lo', 'up'));
 
-testIf(whyNoGo() === null).each(victims)('every twentieth packet of %s is lost', async (victim) => {
+testIf(whyNoGo() === null).each(singleVictims)('every twentieth packet of %s is lost', async (victim) => {
   await expectSurvived(await openMatrixCluster(), victim, {
     name: '5 % of packets lost',
     async begin({ instanceId, address }) {

@@ -3,14 +3,14 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { onTestFinished, testIf } from '../../jest/lifecycle.ts';
 import { statusOf } from '../support/cluster.ts';
 import type { Member } from '../support/group.ts';
-import { expectSurvived, openMatrixCluster, victims, whyNoMatrix } from './sickMatrix.ts';
+import { expectSurvived, openMatrixCluster, singleVictims, whyNoMatrix } from './sickMatrix.ts';
 import { type SlowDisk, slowDown, whyNoSlowDisks } from './slowDisks.ts';
 import { createStallingVolumes, whyNoStalledVolumes } from './stalledVolumes.ts';
 
 const why = (await whyNoMatrix()) ?? whyNoStalledVolumes() ?? whyNoSlowDisks();
 if (why !== null) process.stderr.write(`Sick disks are not tested: ${why}\n`);
 
-testIf(why === null).each(victims)('a stalled disk of %s', async (victim) => {
+testIf(why === null).each(singleVictims)('a stalled disk of %s', async (victim) => {
   const volumes = createStallingVolumes();
   onTestFinished(volumes.detachAll);
   const cluster = await openMatrixCluster({ beforeBoot: volumes.attach });
@@ -43,11 +43,10 @@ async function keepSlow({ address, status }: Member, delayMs: number): Promise<(
   };
 }
 
-testIf(why === null).each(victims)('a slow disk of %s', async (victim) => {
+testIf(why === null).each(singleVictims)('a slow disk of %s', async (victim) => {
   await expectSurvived(await openMatrixCluster(), victim, {
     name: 'slow disk',
-    // Members that all need longer than the election timeout for an fsync elect no leader.
-    begin: (member) => keepSlow(member, victim === 'all members' ? 700 : 2_000),
+    begin: (member) => keepSlow(member, 2_000),
     diagnosis: { condition: 'slow', cause: 'disk' },
     movesLeader: true,
   });

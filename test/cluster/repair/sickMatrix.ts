@@ -15,7 +15,9 @@ import { createdCluster, eventually, statusOf, type TestCluster, type TestCluste
 import { whyNoDiscovery } from '../support/etcdDiscovery.ts';
 import { leaderFirst, type Member, settled } from '../support/group.ts';
 
-export const victims = ['a follower', 'the leader', 'all members'] as const;
+export const singleVictims = ['a follower', 'the leader'] as const;
+/** One fault hits all real members. The simulation does that with each fault. */
+export const victims = [...singleVictims, 'all members'] as const;
 type Victim = (typeof victims)[number];
 
 export interface Sickness {

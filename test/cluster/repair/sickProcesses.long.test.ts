@@ -8,7 +8,7 @@ import { signalProcesses } from '../../../infra/local/aws/ec2/processes.ts';
 import { testIf } from '../../jest/lifecycle.ts';
 import type { TestCluster } from '../support/cluster.ts';
 import { layoutOf } from '../support/instanceFiles.ts';
-import { expectSurvived, openMatrixCluster, victims, whyNoMatrix } from './sickMatrix.ts';
+import { expectSurvived, openMatrixCluster, singleVictims, victims, whyNoMatrix } from './sickMatrix.ts';
 
 const why = await whyNoMatrix();
 if (why !== null) process.stderr.write(`Sick processes are not tested: ${why}\n`);
@@ -37,7 +37,7 @@ testIf(why === null).each(victims)('a stopped process of %s', async (victim) => 
   expect(/^goroutine \d+/m.test(readFileSync(log, 'utf8'))).toBe(victim !== 'all members');
 });
 
-testIf(why === null).each(victims)('no free file descriptors of %s', async (victim) => {
+testIf(why === null).each(singleVictims)('no free file descriptors of %s', async (victim) => {
   const cluster = await openMatrixCluster();
   await expectSurvived(cluster, victim, {
     name: 'no free file descriptors',
