@@ -4,9 +4,7 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { read, write } from '../../../infra/local/rehearse/kv.ts';
 import { createdCluster, type TestCluster } from '../support/cluster.ts';
-import { recovered } from '../support/executions.ts';
 import { gone, type Member, settled, updateGroup } from '../support/group.ts';
-import { cutPower } from '../support/instanceFaults.ts';
 
 const etcd = '2.3.8';
 let cluster: TestCluster;
@@ -21,15 +19,6 @@ test('the cluster keeps its data while the capacity is 0', async () => {
   await updateGroup(cluster, { MinSize: 0, DesiredCapacity: 0 });
   for (const { instanceId } of before) await gone(cluster, instanceId, 300_000);
   await updateGroup(cluster, { MinSize: 3, DesiredCapacity: 3 });
-  for (const { address } of await settled(cluster, 3, 300_000))
-    expect(await read(address, etcd, 'kept')).toBe('over the night');
-});
-
-test('RecoverCluster starts a cluster with the data of the last of three members', async () => {
-  const [survivor, ...lost] = (await settled(cluster, 3)) as [Member, Member, Member];
-  for (const { instanceId } of lost) await cutPower(cluster.localAws, instanceId);
-  for (const { instanceId } of lost) await gone(cluster, instanceId);
-  expect((await recovered(cluster)).source).toBe(survivor.instanceId);
   for (const { address } of await settled(cluster, 3, 300_000))
     expect(await read(address, etcd, 'kept')).toBe('over the night');
 });

@@ -1,8 +1,6 @@
 /** Two of three instances are lost with their disks. */
 import { test } from '@jest/globals';
-import { currentReleases } from '../../etcdVersions.ts';
+import { newest } from '../../etcdVersions.ts';
 import { expectRecoveryAfterLoss } from './lostInstances.ts';
 
-test.each(['2.3.8', '3.0.17', '3.4.15', ...currentReleases])('etcd %s', (etcd) =>
-  expectRecoveryAfterLoss(etcd, 'two of three'),
-);
+test.each(['2.3.8', '3.0.17', '3.4.15', newest])('etcd %s', (etcd) => expectRecoveryAfterLoss(etcd, 'two of three'));

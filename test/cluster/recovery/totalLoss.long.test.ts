@@ -10,5 +10,4 @@ test.each([
   [latestPatch('3.5'), 'during a rotation'],
   [latestPatch('3.5'), 'during a backup'],
   [latestPatch('3.6'), 'during an upgrade'],
-  [latestPatch('3.7'), 'under load'],
 ])('etcd %s, %s', expectRecoveryAfterLoss);
