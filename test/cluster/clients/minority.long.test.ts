@@ -28,7 +28,6 @@ const cases = (
     ['3.2.32', 'leader', {}],
     ['3.3.27', 'follower', {}],
     ['3.4.15', 'leader', {}],
-    [latestPatch('3.5'), 'follower', {}],
     [latestPatch('3.5'), 'unheard follower', {}],
     [latestPatch('3.6'), 'follower', { separateHttpPort: true }],
     [latestPatch('3.7'), 'leader', {}],

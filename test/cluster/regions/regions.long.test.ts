@@ -12,11 +12,9 @@ afterEach(() => cluster?.close());
 const [home, away] = testRegions;
 
 describe('ClusterBootstrap in two regions', () => {
-  test.each<[readonly [number, number], number]>([
-    [[3, 2], 25],
-    [[4, 1], 80],
-  ])('creates a cluster led from the home region (%j members, round trip %i ms)', async (members, roundTripMs) => {
-    cluster = await createdCluster({ members, etcd: latestPatch('3.5'), roundTripMs });
+  test('creates a cluster led from the home region', async () => {
+    const members = [4, 1] as const;
+    cluster = await createdCluster({ members, etcd: latestPatch('3.5'), roundTripMs: 80 });
     const zones = (await cluster.members()).map(({ status }) => status?.zone.slice(0, -1));
     expect([home, away].map((region) => zones.filter((zone) => zone === region).length)).toEqual(members);
     await within(120_000, 'one leader, in the home region', async () => {

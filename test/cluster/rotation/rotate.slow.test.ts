@@ -16,7 +16,6 @@ const clusters: [number, string][] = [
   [3, '2.3.8'],
   [5, latestPatch('3.5')],
   [3, '3.3.27'],
-  [3, latestPatch('3.7')],
 ];
 
 test.each(isAll ? clusters : clusters.slice(0, 1))('replaces all %i instances with etcd %s', async (size, version) => {

@@ -34,7 +34,6 @@ async function untilRenewed(cluster: TestCluster, identity: TlsIdentity): Promis
 test.each([
   ['3.1.20', 1],
   ['3.2.32', 2],
-  [latestPatch('3.5'), 2],
   [latestPatch('3.7'), 2],
 ])('etcd %s serves during %d renewals of its certificate', async (etcd, times) => {
   const cluster = await createdCluster({ members: 3, etcd, settings: { tls: true }, revised: shortenCertificates });

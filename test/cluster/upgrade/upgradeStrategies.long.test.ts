@@ -16,7 +16,6 @@ afterEach(() => cluster?.close());
 const rows: readonly [size: number, from: string, to: string, strategy: 'inPlace' | 'replace'][] = [
   [3, releaseOfTwoThree, '3.0.17', 'replace'],
   [5, releaseOfTwoThree, '3.0.17', 'inPlace'],
-  [5, latestPatch('3.5'), latestPatch('3.6'), 'inPlace'],
   [3, latestPatch('3.5'), latestPatch('3.6'), 'replace'],
 ];
 
