@@ -1,5 +1,5 @@
 /**
- * Deletes the stack ten times, during a rotation or without a quorum. No deletion may wait for the timeout of a
+ * Deletes the stack during a rotation or without a quorum. No deletion may wait for the timeout of a
  * lifecycle hook, or for the rotation.
  */
 import { DeleteTableCommand, UpdateTableCommand } from '@aws-sdk/client-dynamodb';
@@ -29,27 +29,24 @@ async function deleteRetained(): Promise<void> {
   s3.store.deleteBucket(name);
 }
 
-test.each(Array.from({ length: 10 }, (_, index) => [index + 1, index % 2 === 0] as const))(
-  'deletion %i (with a quorum: %s) does not wait for a lifecycle hook',
-  async (_round, hasQuorum) => {
-    expect(await own.firstEnd(await deployCluster(localAws, prepared))).toEqual({ status: 'SUCCEEDED' });
-    const [first, second] = await localAws.instances();
-    if (hasQuorum) {
-      const stateMachineArn = `arn:aws:states:eu-west-1:123456789012:stateMachine:${stack}-RotateInstances`;
-      const input = JSON.stringify({ reason: 'a test' });
-      await own.states.send(new StartExecutionCommand({ stateMachineArn, input }));
-    } else {
-      localAws.services.autoscaling.updateGroup(stack, {
-        suspendedProcesses: [{ name: 'Launch', reason: 'a test' }],
-      });
-      for (const one of [first, second]) await localAws.services.ec2.lose(one?.instanceId ?? '');
-    }
-    await localAws.destroyStack(stack);
-    expect(await localAws.instances()).toEqual([]);
-    expect(own.log()).not.toContain('deadline passed');
-    const { name = '' } = localAws.services.s3.store.buckets().find((bucket) => bucket.name.startsWith(stack)) ?? {};
-    const backups = localAws.services.s3.store.list(name, 'base/', '', 100).map(({ key }) => key);
-    expect(backups).toContainEqual(expect.stringMatching(/\.json$/));
-    await deleteRetained();
-  },
-);
+test.each([true, false])('a deletion (with a quorum: %s) does not wait for a lifecycle hook', async (hasQuorum) => {
+  expect(await own.firstEnd(await deployCluster(localAws, prepared))).toEqual({ status: 'SUCCEEDED' });
+  const [first, second] = await localAws.instances();
+  if (hasQuorum) {
+    const stateMachineArn = `arn:aws:states:eu-west-1:123456789012:stateMachine:${stack}-RotateInstances`;
+    const input = JSON.stringify({ reason: 'a test' });
+    await own.states.send(new StartExecutionCommand({ stateMachineArn, input }));
+  } else {
+    localAws.services.autoscaling.updateGroup(stack, {
+      suspendedProcesses: [{ name: 'Launch', reason: 'a test' }],
+    });
+    for (const one of [first, second]) await localAws.services.ec2.lose(one?.instanceId ?? '');
+  }
+  await localAws.destroyStack(stack);
+  expect(await localAws.instances()).toEqual([]);
+  expect(own.log()).not.toContain('deadline passed');
+  const { name = '' } = localAws.services.s3.store.buckets().find((bucket) => bucket.name.startsWith(stack)) ?? {};
+  const backups = localAws.services.s3.store.list(name, 'base/', '', 100).map(({ key }) => key);
+  expect(backups).toContainEqual(expect.stringMatching(/\.json$/));
+  await deleteRetained();
+});

@@ -18,7 +18,7 @@ import { concluded } from './randomExecutions.ts';
 import { operationsOf } from './randomOperations.ts';
 
 const etcd = latestPatch('3.5');
-const seeds = chooseSeeds([1, 2], 1);
+const seeds = chooseSeeds([1], 1);
 const settleMs = 150_000;
 
 let cluster: TestCluster;

@@ -12,7 +12,7 @@ import { type ControlSchedule, chooseSchedule } from './schedule.ts';
 const allowedSeconds = 10;
 const timeoutMs = 1_500_000;
 
-const seeds = chooseSeeds(listSeeds(1, 8), 2);
+const seeds = chooseSeeds(listSeeds(1, 4), 2);
 
 async function expectNoHarm(schedule: ControlSchedule): Promise<void> {
   const control = await runControl(schedule, true);

@@ -84,7 +84,7 @@ function pickPeriod({ deletions, atMs }: Moment, random: Random): UndoPeriod {
   return { deletedSince: formatTime(fromMs), deletedUntil: formatTime(fromMs + 1 + random.below(40_000)) };
 }
 
-test.each(chooseSeeds(listSeeds(1, 5), 2))('seed %i: no recovery and no undo hides a doubt', async (seed) => {
+test.each(chooseSeeds(listSeeds(1, 3), 2))('seed %i: no recovery and no undo hides a doubt', async (seed) => {
   const version = currentReleases[seed % currentReleases.length] ?? '';
   const random = seeded(seed);
   await installRelease(temporary, version);

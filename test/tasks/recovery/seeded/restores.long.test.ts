@@ -1,6 +1,6 @@
 /** Longer histories of each minor that reports revisions. `SEEDS=5-20` runs other seeds. */
 import { latestPatch } from '#model/versions/minors.ts';
-import { chooseSeeds, listSeeds } from '../../../seeds.ts';
+import { chooseSeeds } from '../../../seeds.ts';
 import { testSeededRestores } from './trials.ts';
 
 const upgrades = [
@@ -9,7 +9,8 @@ const upgrades = [
   [latestPatch('3.6'), latestPatch('3.7')],
   [latestPatch('3.7'), latestPatch('3.7')],
 ] as const;
-const seeds = chooseSeeds(listSeeds(1, 4), 2);
+// The fixed seeds of largeValues.long.test.ts have the other two upgrades.
+const seeds = chooseSeeds([1, 4], 2);
 
 testSeededRestores(
   seeds.map((seed) => ({ seed, versions: upgrades[seed % upgrades.length] ?? upgrades[0], repeats: 3, restores: 26 })),
