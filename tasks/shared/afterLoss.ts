@@ -140,7 +140,7 @@ export const findLoss: Handler<'findLoss'> = async (input) => {
   await audit({ at, who: execution, what: 'operation waits for full strength', why: what }, `loss-${token}`);
   const getTimeAfter = (seconds: number): string => new Date(facts.askedAtMs + seconds * 1_000).toISOString();
   return {
-    summary: `The operation waits until the cluster has its full strength, and then plans again, because ${what}.`,
+    summary: `The operation waits until the cluster has its full strength, and then plans again, because ${what}. The agents replace a lost member themselves: remove none by hand.`,
     continues: true,
     what,
     deadline: getTimeAfter((isSuspected ? longestSilenceSeconds : 0) + pauseSeconds + waitSeconds),
