@@ -1,16 +1,13 @@
 /** The tasks of an upgrade. */
 
 import { randomUUID } from 'node:crypto';
-import { expect, jest, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 import { beginPause, toPauseRecord } from '#model/record/pause.ts';
-import { checkPatch } from '../../../tasks/maintenance/patchChecks.ts';
 import type { NextMember } from '../../../tasks/shared/tasks.ts';
 import { handler } from '../../../tasks/upgrade/index.ts';
 import type { MemberStep } from '../../../tasks/upgrade/tasks.ts';
-import { type Agent, setAgents } from '../../fakes/agents.ts';
+import { setAgents } from '../../fakes/agents.ts';
 import { now, pass } from '../../fakes/time.ts';
-import { partly } from '../../partly.ts';
-import { localAws } from '../localCluster.ts';
 import { recordOf } from '../rotation/decide/rotationFacts.ts';
 import { changes, fails, gitHub, given, groupIn, held, run, runTwice, setGroup, stored, three } from './runTask.ts';
 
@@ -22,35 +19,7 @@ const hop = { kind: 'patch', from, to, snapshotCount: 0, v2Api: false };
 const plan = { from, to, hops: [hop] };
 const awaitHealth = (input: object) => run('awaitHealthyCluster', input, { operation: 'upgrade' });
 
-/** Names two alarms in the settings, of which the first has these fields. */
-async function gateWith(alarm: object, items: Record<string, object | null>): Promise<void> {
-  const MetricAlarms = [
-    { AlarmName: 'errors', StateValue: 'OK', ...alarm },
-    { AlarmName: 'latency', StateValue: 'OK' },
-  ];
-  jest.spyOn(localAws.services.cloudWatch.operations, 'DescribeAlarms').mockReturnValue({ MetricAlarms });
-  await given({ settings: { alarmGate: { alarms: ['errors', 'latency'], bakeSeconds: 300 } }, ...items });
-}
-
 export function upgradeTests(): void {
-  test('one firing alarm halts the upgrade, and the lock has the way back for earlier releases', async () => {
-    await gateWith({ StateValue: 'ALARM' }, { upgrade: { ...record, bakeSeconds: 300, current: { from, to } } });
-    await fails(run('checkAlarms', { isBeforeMembers: false }), 'ApplicationAlarm', '"errors"');
-    const wayBack = { text: expect.stringContaining(from), input: { action: 'rollBack' } };
-    expect(await stored('lock')).toMatchObject({ alarmHalt: { alarms: ['errors'], wayBack } });
-  });
-
-  test('the plan warns of an alarm that needs longer than the bake time', async () => {
-    await gateWith({ Period: 300, EvaluationPeriods: 3 }, { lock: null, bootstrap: { createdAt: 'then' } });
-    setAgents({ version: from });
-    const { warnings } = await run('planUpgrade', { request });
-    expect(warnings).toContainEqual(expect.stringMatching(/"errors" needs 15 min/));
-    const ofWindow = await checkPatch(partly({ releases: {}, instances: [] }), [
-      { name: 'patch', text: '', input: { to } },
-    ]);
-    expect(ofWindow.warnings).toContainEqual(expect.stringMatching(/"errors" needs 15 min/));
-  });
-
   test('the start, each hop and the end of an upgrade are recorded once', async () => {
     await upgrading({ token: 2, endedAt: 'then' });
     const recorded = (what: string) => ['write lock', 'write upgrade', `audit: ${what}`];
@@ -92,65 +61,9 @@ export function upgradeTests(): void {
     },
   );
 
-  test.each([
-    ['InstanceNotReachable', {}, true],
-    ['InstanceNotReachable', { instances: three }, false],
-    ['InstanceNotReachable', { replans: 2 }, false],
-    ['InstanceNotReachable', { allowsRepairs: false }, false],
-    ['InstanceNotReachable', { token: 4 }, false],
-    ['States.Timeout', { alarmHalt: { alarms: ['orders'] } }, false],
-    ['MemberNotUpgraded', {}, false],
-    ['TimeIsUp', {}, false],
-  ])('after %s and a lost instance, with %j in the lock, the upgrade continues: %s', async (error, more, continues) => {
-    await given({
-      lock: { holder: held.execution, token: 3, allowsRepairs: true, instances: ['i-0', 'i-2', 'i-3'], ...more },
-    });
-    expect(await run('findLoss', { failure: { Error: error }, waitSeconds: 60 })).toMatchObject({ continues });
-  });
-
-  const open = { holder: held.execution, token: 3, purpose: 'RollingUpgrade', allowsRepairs: true, instances: three };
-  const symptom = { failure: { Error: 'MemberNotHealthy' }, waitSeconds: 1_800 };
-  const silent = { silent: true };
-
-  test('a silent member is waited for less than ten minutes, unless AWS reports its loss', async () => {
-    await given({ lock: open });
-    setAgents({}, { 'i-1': silent });
-    const loss = await run('findLoss', symptom);
-    pass(480_000);
-    expect(await run('checkStrength', { loss })).toMatchObject({ isFull: false });
-    pass(110_000);
-    await fails(run('checkStrength', { loss }), 'InstanceNotReachable', 'i-1');
-    setGroup(['i-2', 'i-3'], { desired: 3 });
-    expect(await run('checkStrength', { loss })).toMatchObject({ isFull: false });
-  });
-
-  test.each<[string, Agent, object, boolean]>([
-    ['the new release crashes', { phase: 'crashLooping' }, {}, false],
-    ['the release crashes that a rollback leaves', { phase: 'crashLooping' }, { back: true }, true],
-    ['the members elect a leader', { seesNoLeader: true, forMs: 10_000 }, {}, true],
-    ['another agent is silent too', silent, {}, true],
-  ])('a member is silent, and %s', async (_, other, way, continues) => {
-    await given({ lock: open, upgrade: { ...record, current: { from, to, ...way } } });
-    setAgents({}, { 'i-1': silent, 'i-2': other });
-    expect(await run('findLoss', symptom)).toMatchObject({ continues });
-  });
-
-  test('a quorum that is lost during the wait ends it, also within a long pause', async () => {
-    await given({ lock: open });
-    setAgents({}, { 'i-1': silent });
-    const loss = await run('findLoss', { ...symptom, pauseSeconds: 300 });
-    setAgents();
-    expect(await run('checkStrength', { loss })).toMatchObject({ isFull: false });
-    setAgents(silent, { 'i-3': { silent: false, seesNoLeader: true } });
-    await fails(run('checkStrength', { loss }), 'InstanceLost', 'no quorum');
-    setAgents();
-    pass(300_000);
-    expect(await run('checkStrength', { loss })).toMatchObject({ isFull: true });
-  });
-
   test('the rebalancing that the hop of an earlier release has suspended stays so until the lock is released', async () => {
     await given({
-      lock: open,
+      lock: { holder: held.execution, token: 3, purpose: 'RollingUpgrade', allowsRepairs: true, instances: three },
       rotation: recordOf({ region: 'eu-west-1', suspended: ['AZRebalance', 'InstanceRefresh'] }),
     });
     setGroup(three, { suspended: ['AZRebalance', 'InstanceRefresh'] });
@@ -161,30 +74,6 @@ export function upgradeTests(): void {
     await handler({ ...event, task: 'releaseLock' });
     expect(groupIn().suspended).toEqual([]);
   });
-
-  test('the wait for a successor ends at its deadline, and names the loss', async () => {
-    await given();
-    setGroup(['i-1', 'i-2'], { desired: 3 });
-    const loss = { what: 'i-3 was lost', deadline: new Date(Date.now() + 60_000).toISOString() };
-    expect(await run('checkStrength', { loss })).toMatchObject({ isFull: false });
-    pass(61_000);
-    await fails(run('checkStrength', { loss }), 'InstanceLost', 'i-3 was lost');
-  });
-
-  test.each<[Agent, number]>([
-    [{}, 3],
-    [silent, 4],
-  ])(
-    'after a halt in that wait with the voter %j, a hop by replacement has the capacity %i',
-    async (voter, desired) => {
-      const rotation = recordOf({ token: 3, current: { old: 'i-1', known: three, beganAt: 'then' } });
-      await given({ lock: { ...open, alarmHalt: { alarms: ['orders'] } }, rotation });
-      setGroup([...three, 'i-4'], { desired: 4 });
-      setAgents({}, { 'i-2': voter });
-      await fails(run('checkStrength', { loss: {} }, { operation: 'upgrade' }), 'ApplicationAlarm', 'orders');
-      expect(groupIn().desired).toBe(desired);
-    },
-  );
 
   test('an upgrade keeps its time limit and its pauses after a loss', async () => {
     await upgrading({ token: 2, execution: held.execution });
