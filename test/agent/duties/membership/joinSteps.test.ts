@@ -127,6 +127,60 @@ test.each([
   expect(end).toContain(isAdded ? 'added as a learner' : 'holds the lock');
 });
 
+const terminating = (...ids: string[]) => ids.map((instanceId) => ({ instanceId, lifecycleState: 'Terminating:Wait' }));
+const sole = two.slice(0, 1);
+const withOldMember = [...two, knownMember('old', { foreign: true }), unstarted('late', { foreign: true })];
+
+test.each<[string, boolean, typeof two, object]>([
+  [
+    'the only member waits for its successor',
+    true,
+    sole,
+    { group: { desiredCapacity: 1, instances: terminating('i-1') } },
+  ],
+  [
+    'the only member stays',
+    false,
+    sole,
+    { group: { desiredCapacity: 1, instances: [{ instanceId: 'i-1', lifecycleState: 'InService' }] } },
+  ],
+  [
+    'one of two terminating members can leave first',
+    false,
+    two,
+    { group: { desiredCapacity: 2, instances: terminating('i-1', 'i-2') } },
+  ],
+  ['the membership has just changed', false, two, { sinceChangeMs: 0 }],
+  ["the leader's data differs", false, [knownMember('i-1', { differs: true }), knownMember('i-2')], {}],
+  ['a foreign member has not started', true, withOldMember, {}],
+  ['an old member of an adoption has not started', false, withOldMember, { adoption: { phase: 'joining', old: {} } }],
+])('if %s, an instance is added: %s', async (_, isAdded, members, more) => {
+  const { done } = await step([viewOf(members, more)]);
+  expect(done.includes('register')).toBe(isAdded);
+});
+
+test.each([
+  ['i-1', true],
+  ['i-2', false],
+])(
+  'without learners, i-1 gets a second voter only if it has restarted the cluster: %s has',
+  async (instanceId, isAdded) => {
+    const record = { readDormant: inOrder({ resumedAt: 'then', claim: { instanceId } }) };
+    const { done } = await step([viewOf(sole, { version: '3.3.27' })], { record });
+    expect(done.includes('register')).toBe(isAdded);
+  },
+);
+
+test.each<[string, Given]>([
+  ['the lock', { record: { readLock: inOrder<null>(null, new Error('no answer')) } }],
+  ['the dormant data', { record: { readDormant: inOrder<never>(new Error('no answer')) } }],
+  ['its lifecycle state', { metadata: { targetLifecycleState: inOrder<never>(new Error('no answer')) } }],
+  ['its claim', { record: { claimStart: inOrder<never>(new Error('no answer')) } }],
+])('an instance is not added if a request for %s fails', async (_, more) => {
+  const { done, end } = await step([viewOf(two)], more);
+  expect([done.join(), end]).toEqual([expect.not.stringContaining('adds'), 'no answer']);
+});
+
 test('an instance that is being terminated ends its turn without a change', async () => {
   const { done } = await step([viewOf(two)], { metadata: { targetLifecycleState: inOrder('Terminated') } });
   expect(done.slice(2)).toEqual(['unchanged']);
@@ -257,6 +311,11 @@ describe('a registered member', () => {
     expect((await step([view], { disk, etcd: { servesV2 } })).end).toMatchObject({ v2Api });
   });
 
+  test('does not start while it is unknown whether a member serves the v2 API', async () => {
+    const etcd = { servesV2: inOrder<boolean>(false, new Error('no answer')) };
+    expect(await step([view], { disk, etcd })).toMatchObject({ end: 'no answer', registered: undefined });
+  });
+
   test.each([
     ['that a hop has launched starts with the new release', { holder: 'a hop', instances: ['i-1', 'i-2'] }, '3.6.5'],
     ['starts with the new release if the lock lists no instances', { holder: 'a hop' }, '3.6.5'],
@@ -291,6 +350,17 @@ describe('the second voter of a restarted cluster, which has no quorum,', () => 
       end: { version: '3.3.27', members },
       registered: { memberId: 'id-i-5', started: true },
     });
+  });
+
+  test('waits until EC2 knows the first one, and then no longer needs EC2', async () => {
+    const byId = inOrder<object | null>(null, { address: 'first' }, new Error('throttled'));
+    const { end } = await step([noView], {
+      record: { readDormant: inOrder({ resumedAt: 'then', claim: { instanceId: 'i-1' } }), readStarted: inOrder(null) },
+      instancesIn: () => ({ byId }),
+      etcd: { peers: inOrder([], [{ version: '3.3.27', list: { members: [first, own] } }]) },
+      clock: { sleep: async () => {} },
+    });
+    expect(end).toMatchObject({ name: 'i-5' });
   });
 
   test.each<[string, ...Parameters<typeof second>]>([
