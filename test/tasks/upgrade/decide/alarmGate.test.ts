@@ -1,15 +1,21 @@
 /** The decisions of the gate. test/simulation/alarmGateCases.ts runs it, and follows its advice. */
 
 import { expect, test } from '@jest/globals';
-import type { AlarmGate } from '#model/record/alarmGate.ts';
+import { type AlarmGate, longestBakeSeconds } from '#model/record/alarmGate.ts';
 import { parseSettings } from '../../../../infra/cdk/settings/settings.ts';
 import { warningsOf } from '../../../../infra/cdk/settings/warnings.ts';
 import { planText } from '../../../../infra/cli/upgrade/plan.ts';
 import { judgeAlarms, parseAlarmName, warnOfSlowAlarms } from '../../../../tasks/shared/decide/alarmStates.ts';
-import { chooseBakeSeconds, withBakeTimes } from '../../../../tasks/upgrade/decide/alarmGate.ts';
+import {
+  chooseBakeSeconds,
+  continueBake,
+  withBakeTimes,
+  withoutBakeTimes,
+} from '../../../../tasks/upgrade/decide/alarmGate.ts';
 import { summarizePlan } from '../../../../tasks/upgrade/decide/summaries.ts';
 import { planUpgrade } from '../../../../tasks/upgrade/decide/upgradePlan.ts';
 import { upgradeInput } from '../../../../tasks/upgrade/decide/upgradeRequest.ts';
+import { partly } from '../../../partly.ts';
 import { factsOf, surveyOf } from '../../shared/decide/surveys.ts';
 
 const surveyAll = (versions: readonly string[]) =>
@@ -33,6 +39,7 @@ test.each<[string[], object, number | null]>([
   [['3.5.31'], { to: '3.5.36', ignoreAlarms: true }, null],
   [['3.5.31', '3.5.36'], { to: '3.5.31' }, null],
   [['3.6.17'], { to: '3.5.36' }, null],
+  [['3.5.36'], { to: '3.5.36' }, null],
 ])('members at %j and the input %j have the bake time %s', (versions, input, seconds) => {
   expect(chooseBakeSeconds(...plan(versions, input), gate, null)).toBe(seconds);
 });
@@ -55,6 +62,45 @@ test('the plan counts the bake times, names the last rollback, and warns if they
   expect(baked.estimatedSeconds - plain.estimatedSeconds).toBe(900 * plain.hops.length);
   expect(summarizePlan(baked, request)).toMatch(/"errors".*no rollback once it runs etcd 3.6.17/);
   expect(baked.warnings?.join()).toContain(until);
+});
+
+test('of two hops, only the one that has begun repeats one bake time', () => {
+  const [plain, request] = plan(['3.5.36', '3.5.2', '3.5.2'], { to: '3.6.17' });
+  const baked = withBakeTimes(plain, { ...request, until: new Date(86_400_000).toISOString() }, gate, 0);
+  expect(baked.estimatedSeconds - plain.estimatedSeconds).toBe((1 + 2 + 3) * gate.bakeSeconds);
+  expect(baked.warnings ?? []).toEqual(plain.warnings ?? []);
+});
+
+test('a new upgrade does not inherit the bake time of the last one', () => {
+  expect(chooseBakeSeconds(...plan(['3.5.31'], { to: '3.5.36' }), gate, partly({ bakeSeconds: 1 }))).toBe(300);
+});
+
+test.each([
+  ['a hop rolls back', [{ kind: 'rollBack', from: '3.5.31' }], ['3.5.31'], null],
+  ['one of its hops leaves a newer release', [{ from: '3.6.17' }, { from: '3.5.31' }], ['3.5.31'], null],
+  ['one member has a newer release', [{ from: '3.5.30' }], ['3.5.30', '3.5.32'], null],
+  ["a member's release is unknown", [{ from: '3.5.30' }], ['', '3.5.31'], 300],
+] as const)('only a way back has no bake time: %s', (_, hops, versions, seconds) => {
+  const order = versions.map((version) => ({ version }));
+  expect(chooseBakeSeconds(partly({ to: '3.5.31', hops, order }), partly({}), gate, null)).toBe(seconds);
+});
+
+test.each([
+  ['3.6.17', true],
+  ['3.5.36', false],
+  ['3.5.31', false],
+])('a plan from 3.5.36 to %s warns that it ignores the alarms: %s', (to, warns) => {
+  const [plain] = plan(['3.5.36'], { to, ignoreAlarms: true });
+  const { warnings = [] } = withoutBakeTimes(plain, gate);
+  expect(warnings.join().includes('"errors"')).toBe(warns);
+});
+
+test("the checks see an alarm of one minute, and those of the longest bake time fit into an execution's history", () => {
+  const getWaitSeconds = (seconds: number) =>
+    continueBake({ alarms: gate.alarms, endsAt: new Date(seconds * 1_000).toISOString() }, seconds, [], 0).waitSeconds;
+  expect(getWaitSeconds(300)).toBeLessThan(60);
+  const [bakeTimes, eventsOfCheck] = [17, 9];
+  expect((bakeTimes * eventsOfCheck * longestBakeSeconds) / getWaitSeconds(longestBakeSeconds)).toBeLessThan(25_000);
 });
 
 test('the settings warn if the bake times exceed the window', () => {
