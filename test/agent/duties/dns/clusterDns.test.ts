@@ -42,6 +42,8 @@ test.each([
   ['is being terminated', { regions: [{ group: { instances } }] }, {}],
   ['another agent has drained', { drained: 'i-1' }, {}],
   ['has differing data', { members: [knownMember('i-1', { differs: true }), knownMember('i-2')] }, {}],
+  ['has not started', { members: [knownMember('i-1', { name: '' }), knownMember('i-2')] }, {}],
+  ['restarts', {}, { drained: 'i-1' }],
 ])('clients do not get a member that %s', async (_, more, exceptions) => {
   const { dns, state, served } = cluster(more);
   await reconcileDns(dns, state, exceptions);
@@ -71,4 +73,18 @@ test('under the lock, the names of an adopted cluster still follow the members',
   const { state } = cluster({ adoption: switched });
   const adopted = { ...state, settings: { ...state.settings, legacyNames } } as ClusterState;
   expect(buildDnsFacts(adopted, { paused: true }).oldNames).toMatchObject(legacyNames);
+});
+
+test('clients do not get a member with a very slow disk while the others have a quorum', async () => {
+  const slow = { ...knownMember('i-1'), diagnosis: { condition: 'slow', cause: 'disk', measuredMs: 5_000 } };
+  const { dns, state, served } = cluster({ members: [slow, knownMember('i-2'), knownMember('i-3')] });
+  await reconcileDns(dns, state);
+  expect(served()).toEqual(['i-2', 'i-3']);
+});
+
+test("the writer learns of the lock, of urgency, of a takeover and of the view's age", () => {
+  const { state } = cluster({ ageMs: () => 7, settings: { hostedZone: {}, takeoverRequestedAt: 'then' } });
+  const facts = buildDnsFacts(state, { paused: true, urgent: true });
+  expect(facts).toMatchObject({ paused: true, urgent: true, takeoverRequestedAt: 'then' });
+  expect(facts.ageMs?.()).toBe(7);
 });

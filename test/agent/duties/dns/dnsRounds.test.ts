@@ -3,13 +3,18 @@
 import { fail } from 'node:assert';
 import { expect, jest, test } from '@jest/globals';
 import type { RecordSet } from '#model/dns/dnsRecords.ts';
+import { lastingNames } from '#model/dns/endpointNames.ts';
 import { hasStrandedName } from '#model/dns/nameTargets.ts';
-import { AwsCallError } from '../../../../agent/clients/aws/awsErrors.ts';
-import { createDns } from '../../../../agent/duties/dns/dns.ts';
 import type { ReconcileFacts } from '../../../../agent/duties/ground/services/dns.ts';
 import { onTestFinished } from '../../../jest/lifecycle.ts';
+import { mockFunctionsOf } from '../../../jest/mocks.ts';
 import { listing } from '../../clients/aws/listings.ts';
 import { awsAnswering, contextWith } from '../context.ts';
+
+await mockFunctionsOf(import.meta.resolve('../../../../agent/clients/etcd/etcdHttp.ts'));
+const { AwsCallError } = await import('../../../../agent/clients/aws/awsErrors.ts');
+const { shakeHands } = await import('../../../../agent/clients/etcd/etcdHttp.ts');
+const { createDns } = await import('../../../../agent/duties/dns/dns.ts');
 
 /** A zone that has the desired records after each change. It rejects latency records. */
 function zone() {
@@ -41,8 +46,18 @@ function zone() {
       requests: route53.mock.calls.map(([, operation]) => (operation.startsWith('List') ? 'GET' : 'POST')).join(' '),
     };
   }
-  return { world, route53, readNames, after };
+  /** Returns how many of 100 rounds read the zone. */
+  async function countReads(more: Partial<ReconcileFacts> = {}): Promise<number> {
+    let reads = 0;
+    for (let round = 0; round < 100; round++) if ((await after(5_000, more)).requests !== '') reads++;
+    return reads;
+  }
+  return { world, route53, readNames, writeNames, after, countReads };
 }
+
+/** Returns the records after an operator has taken the name `endpoint-1`. */
+const withReservedEndpoint = (sets: readonly RecordSet[]) =>
+  sets.map((set) => (set.name.startsWith('_owner.endpoint-1.') ? { ...set, values: ['"mine"'] } : set));
 
 test('a change is undone at once if the facts return to those that were in sync before it', async () => {
   const { after } = zone();
@@ -58,7 +73,7 @@ test('an agent that stands still after its view changes nothing until it has rea
     return listing(world.sets);
   });
   expect(await after(0, { ageMs: () => world.nowMs })).toMatchObject({ verdict: 'unknown', requests: 'GET' });
-  expect(await after(5_000, { ageMs: () => 0 })).toMatchObject({ verdict: 'changed', requests: 'GET POST' });
+  expect(await after(5_000, { ageMs: () => 5_000 })).toMatchObject({ verdict: 'changed', requests: 'GET POST' });
 });
 
 test('a CNAME at one name is reported, and the other names are still corrected', async () => {
@@ -77,9 +92,7 @@ test('a CNAME at one name is reported, and the other names are still corrected',
 test('a name that the agents may not change is reported once its member has left, and is unknown without the record', async () => {
   const { after, world, readNames } = zone();
   await after(0);
-  world.sets = world.sets.map((set) =>
-    set.name.startsWith('_owner.endpoint-1.') ? { ...set, values: ['"mine"'] } : set,
-  );
+  world.sets = withReservedEndpoint(world.sets);
   expect(hasStrandedName((await after(0)).targets)).toBe(false);
   const members = [{ name: 'i-00000003', address: '10.0.0.3', healthy: true, learner: false, region: 'eu-west-1' }];
   const { sets } = world;
@@ -125,7 +138,11 @@ test('an agent without the permission for the domain maintains all other names, 
   const first = await names(0);
   expect(first).toEqual(expect.arrayContaining([`endpoint-1.${domain}`, `_etcd-client._tcp.${domain}`]));
   expect(first).not.toContain(domain);
-  expect(await after(0)).toMatchObject({ verdict: 'inSync', reason: expect.stringContaining('deploy all stacks') });
+  expect(await after(5_000)).toMatchObject({
+    verdict: 'inSync',
+    reason: expect.stringContaining('deploy all stacks'),
+    requests: 'GET',
+  });
   route53.mockImplementation(allowed);
   expect(await names(600_000)).toContain(domain);
 });
@@ -159,4 +176,52 @@ test('after all changes were denied for a moment, the domain follows the members
   await after(0);
   route53.mockImplementation(allowed);
   expect((await after(5_000)).desired.map(({ name }) => name)).toContain('etcd.etcd.internal.');
+});
+
+test('an urgent round does not wait for the end of a back-off', async () => {
+  const { after, route53 } = zone();
+  route53.mockRejectedValueOnce(new AwsCallError('Throttling', 'slow down'));
+  expect([(await after(0)).verdict, (await after(1, { urgent: true })).verdict]).toEqual(['unknown', 'changed']);
+});
+
+test("the cluster's own names need no record, and an operator's name is noted once", async () => {
+  const { after, world, readNames, writeNames } = zone();
+  for (const ms of [0, 60_000]) await after(ms);
+  expect(readNames).not.toHaveBeenCalled();
+  world.sets = withReservedEndpoint(world.sets);
+  for (const ms of [60_000, 60_000]) await after(ms);
+  expect(writeNames).toHaveBeenCalledTimes(1);
+});
+
+test('the zone is read more often while an operation may wait for the repair of a name', async () => {
+  const { after, countReads, world, readNames } = zone();
+  await after(0);
+  const name = 'endpoint-1.etcd.etcd.internal.';
+  world.sets = withReservedEndpoint(world.sets).map((set) =>
+    set.name === name ? { ...set, values: ['10.0.0.9'] } : set,
+  );
+  const usualReads = await countReads();
+  readNames.mockResolvedValue({ instances: { [`${name} 10.0.0.9`]: 'i-00000009' } });
+  expect(await countReads()).toBeGreaterThan(1.5 * usualReads);
+  readNames.mockRejectedValue(new Error('no answer'));
+  expect(await countReads()).toBeGreaterThan(1.5 * usualReads);
+});
+
+test("the zone is read more often while one member's certificate lacks the names", async () => {
+  function countReadsWithout(lacking: string): Promise<number> {
+    jest.mocked(shakeHands).mockImplementation(async (address) => ({
+      names: address === lacking ? [] : lastingNames('etcd.etcd.internal'),
+      serial: null,
+      offersHttp2: true,
+    }));
+    return zone().countReads({ transport: 'tls' });
+  }
+  expect(await countReadsWithout('10.0.0.2')).toBeGreaterThan(1.5 * (await countReadsWithout('none')));
+});
+
+test('a connection that breaks during a change causes a back-off, and is reported', async () => {
+  const { after, route53 } = zone();
+  route53.mockResolvedValueOnce(listing([])).mockRejectedValueOnce(new Error('socket hang up'));
+  expect(await after(0)).toMatchObject({ verdict: 'unknown', reason: expect.stringContaining('socket hang up') });
+  expect(await after(1)).toMatchObject({ requests: '' });
 });

@@ -1,7 +1,9 @@
 import { describe, expect, test } from '@jest/globals';
 import type { RegionChangeRecord } from '#model/record/record.ts';
-import { chooseMove, listUnusedCapacity } from '../../../../tasks/regions/decide/regionMove.ts';
+import { buildStep, chooseMove, listUnusedCapacity, numberMove } from '../../../../tasks/regions/decide/regionMove.ts';
+import type { NextMove } from '../../../../tasks/regions/tasks.ts';
 import type { MemberReport } from '../../../../tasks/shared/decide/memberReports.ts';
+import { partly } from '../../../partly.ts';
 import { reportOf } from '../../rotation/decide/rotationFacts.ts';
 import { changeRecord, groupIn } from './regionFacts.ts';
 
@@ -105,6 +107,24 @@ describe('a move', () => {
   ])('%s while a name points to a former member', (_, seen, verdict) => {
     expect(chosen(spread, { ...seen, endpointAt: 'i-1' }).verdict).toBe('chosen');
     expect(chosen(spread, { ...seen, endpointAt: 'i-0' }).verdict).toBe(verdict);
+  });
+
+  test('is not made beside a foreign member', () => {
+    const description = { ...reportOf('i-1', five).description, foreignMembers: [{ name: 'stranger' }] };
+    const facts = { record: changeRecord(), groups: [groupIn('home', five)], reports: [{ description }] };
+    expect(chooseMove(partly(facts))).toEqual({ verdict: 'halted', problems: [expect.stringContaining('stranger')] });
+  });
+
+  test.each([
+    ['add', five, 1, { position: 'move 1 of 4', change: 'joins' }],
+    ['add', [...five.slice(1), 'i-8'], 2, { position: 'move 3 of 4', instanceId: 'i-9' }],
+    ['remove', [...five.slice(1), 'i-8', 'i-9'], 2, { position: 'move 4 of 4', region: 'home', change: 'leaves' }],
+  ] as const)('to %s a member beside %j has the number %i', (step, known, number, noted) => {
+    const record = changeRecord({ to: { home: 3, second: 2 } });
+    const facts = { record, groups: [groupIn('home', five), groupIn('away', ['i-8', 'i-9'])] };
+    const move = partly<NextMove>({ step, known, region: 'away', old: 'i-2' });
+    expect([numberMove(facts, move), buildStep(facts, move, record.from)]).toMatchObject([number, noted]);
+    expect(buildStep(facts, { ...move, step: 'done' }, record.from)).toBeNull();
   });
 
   test('is observed by a voter that stays', () => {

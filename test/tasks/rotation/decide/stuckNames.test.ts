@@ -65,9 +65,20 @@ test.each<[string, object, object]>([
   ['an agent of an earlier release has changed them', { dns: { verdict: 'changed' } }, {}],
   ['the operator has pointed a name elsewhere', report([endpoint(99)]), {}],
   ['another cluster has the names', report([endpoint(99), marker, service('i-99')], false), {}],
+  ["a name that no client uses has the member's address", report([set('mine', 'A', '10.0.0.1')]), {}],
+  ['a name also has a text', report([endpoint(4), marker, set('endpoint-1', 'TXT', '10.0.0.1')]), {}],
   ['no instance has been replaced', unreadable, { replaced: [] }],
   ['it begins, and is for one instance', report([endpoint(1)]), { replaced: [], instances: ['i-2'] }],
   ['a replacement is in progress', unreadable, { current: {} }],
 ])('a rotation continues if %s', (_, ofLeader, record) => {
   expect(listProblems(ofLeader, record)).toEqual([]);
+});
+
+test('the note has only members, at names that the agent may not change', () => {
+  const note = (facts: DnsFacts, ...zone: RecordSet[]) =>
+    Object.values(noteInstances(listNameValues(facts, zone, true), {}));
+  expect(note(before, endpoint(1), marker)).toEqual([]);
+  expect(note({ ...before, skipped: [endpoint(1).name] }, endpoint(1), marker)).toEqual(['i-1']);
+  expect(note(before, endpoint(99))).toHaveLength(0);
+  expect(note(partly({ ...before, members: [{ name: '', address: '10.0.0.1' }] }), endpoint(1))).toEqual([]);
 });
