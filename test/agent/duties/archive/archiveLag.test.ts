@@ -1,6 +1,8 @@
 /** What lowers the archive's lag, and what does not. test/simulation/archiveLagCases.ts has whole clusters. */
+
 import { expect, test } from '@jest/globals';
 import { field } from '#storage/protobuf/wire.ts';
+import { skipPauses } from '../../../fakes/time.ts';
 import { iso, leader, old, probe, put } from './archivingLeader.ts';
 import { backupOf } from './measuredArchiver.ts';
 
@@ -118,4 +120,73 @@ test('a former leader repeats its part until it is stored', async () => {
   expect([archiver.hasUnstoredPart(), ranges()]).toEqual([true, []]);
   for (const _ of [1, 2]) await archiver.repeatLatePart();
   expect([archiver.hasUnstoredPart(), ranges()]).toEqual([false, ['3-3']]);
+});
+
+const quiet = { clusterId: 'c1', index: 2, untilMs: 100_000, next: 'nothing' } as const;
+
+test('neither the record nor a note from before a recovery covers the writes of the new cluster', async () => {
+  const { archiver, pass } = leader({ ...old, clusterId: 'before' });
+  archiver.adoptCoverage({ ...quiet, clusterId: 'before' });
+  await archiver.measureLag(pass(1_000, [put()]));
+  expect(archiver.coverage()).toBeNull();
+});
+
+test('a coverage from before the clock was set back hides no write', async () => {
+  const agent = leader(old);
+  loseAws(agent);
+  agent.archiver.adoptCoverage({ ...quiet, untilMs: 900_000 });
+  await agent.after(0);
+  await agent.after(30_000, [put()]);
+  expect(agent.state()).toEqual([30_000]);
+});
+
+test('an older record does not take back what the last leader had noted', async () => {
+  const { archiver, pass, state } = leader(old);
+  archiver.adoptCoverage(quiet);
+  await archiver.measureLag(pass(1_000, [put()]));
+  expect(state()).toEqual([1_000]);
+});
+
+test('a new leader learns of a gap at once, although the last one had noted a current archive', async () => {
+  const { archiver, pass, record, state } = leader({ ...old, id: 'new', gapSince: iso(80_000) });
+  record.readBackup.mockResolvedValue(backupOf(old));
+  archiver.adoptCoverage(quiet);
+  await archiver.measureLag(pass(1_000));
+  expect(state()).toEqual([21_000]);
+});
+
+test('a current archive is measured without a request', async () => {
+  const { after, archiver, pass, record } = leader(old);
+  await after(0);
+  record.readBackup.mockClear();
+  await archiver.measureLag(pass(1_000));
+  expect(record.readBackup).not.toHaveBeenCalled();
+});
+
+test('a record that hangs gets one request, and a write still becomes overdue', async () => {
+  skipPauses(() => {});
+  const { archiver, pass, record } = leader(old);
+  record.readArchive.mockReturnValue(new Promise(() => {}));
+  archiver.adoptCoverage(quiet);
+  for (const entries of [[put()], []]) await archiver.measureLag(pass(10_000, entries));
+  expect(archiver.overdueWrite()).toMatchObject({ index: 3 });
+  expect(record.readArchive).toHaveBeenCalledTimes(1);
+});
+
+test('the time as a follower does not count as a time with an unknown lag', async () => {
+  const agent = leader(old);
+  loseAws(agent);
+  await agent.archiver.round(null);
+  await agent.after(600_000);
+  expect(agent.state()).toEqual([null]);
+});
+
+test('an unknown lag is no problem of the archive while the archiver works', async () => {
+  const { pass, archiver, world, state } = leader(old);
+  const lastAnswer = pass(0);
+  for (const ms of [0, 20_000, 600_000]) {
+    world.nowMs += ms;
+    await archiver.round(lastAnswer);
+  }
+  expect(state()).toEqual([null]);
 });

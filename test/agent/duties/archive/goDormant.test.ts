@@ -181,8 +181,9 @@ test.each([
 test.each([
   [7, []],
   [8, [expect.stringMatching(/the archive was late .* are lost/)]],
+  [null, [expect.stringMatching(/cannot be read.* may be lost/)]],
 ])(
-  'a lost member has noted the overdue write %i, and the next start reports what the log lacks',
+  'a lost member has noted the overdue write %s (null: unreadable), and the next start reports what the log lacks',
   async (index, reported) => {
     const archive = {
       id: '19700101T000000Z-i-2',
@@ -191,19 +192,20 @@ test.each([
       writes: 0,
       at: storedAt,
     };
-    const overdueWrite = { clusterId: 'c1', term: 4, index, atMs: 60_000 };
+    const note =
+      index === null ? new Error('throttled') : { overdueWrite: { clusterId: 'c1', term: 4, index, atMs: 60_000 } };
     let stored: readonly string[] | undefined;
     const { store, folder } = member({
       record: {
         readArchive: async () => archive,
-        readPresence: async () => ({ overdueWrite }),
+        readPresence: async (name) => (name === 'i-2' ? inOrder<object>(note)() : null),
         async replaceDormant(_before, after) {
           stored = describeShortfalls(after);
           return true;
         },
       },
     });
-    markersOnRoot(folder).voters.write(['i-1', 'i-2']);
+    markersOnRoot(folder).voters.write(['i-1', 'i-2', 'i-3']);
     await store(isLast, false);
     expect(stored).toEqual(reported);
   },

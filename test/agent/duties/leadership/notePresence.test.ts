@@ -1,8 +1,11 @@
 /** From a write that S3 rejects to the note by which a recovery knows of it, after all members are lost. */
+
 import { expect, jest, test } from '@jest/globals';
 import { compareWithNotes } from '#model/data/overdueWrites.ts';
-import { createPresenceNoting } from '../../../../agent/duties/leadership/notePresence.ts';
-import { partly } from '../../../partly.ts';
+import { presenceEveryMs } from '#model/record/presence.ts';
+import type { AgentContext } from '../../../../agent/duties/ground/context.ts';
+import { createPresenceNoting, type PresenceSources } from '../../../../agent/duties/leadership/notePresence.ts';
+import { type Partly, partly } from '../../../partly.ts';
 import { iso, leader, old, put } from '../archive/archivingLeader.ts';
 import { contextWith } from '../context.ts';
 
@@ -83,4 +86,83 @@ test('the note ends once the archive has the write, also if the record fails at 
   writePresence.mockRejectedValueOnce(new Error('no answer'));
   await runFor(5);
   expect(judge(2)).toBe('none');
+});
+
+const progress = { clusterId: 'c1', term: 3, commit: 9 };
+const coverage = { clusterId: 'c1', index: 9 };
+const leading = { ownSample: () => ({ ...progress, memberId: 'a', leaderId: 'a' }) };
+
+/** The agent of a healthy follower. Each round takes a little less than a second. */
+function startFollower(context: Partly<AgentContext> = {}) {
+  const notes: object[] = [];
+  let nowMs = 100_000;
+  const sources = partly<PresenceSources>({
+    ownSample: () => ({ ...progress, memberId: 'a', leaderId: 'b' }),
+    coverage: () => coverage,
+    overdueWrite: () => null,
+    hasUnstoredPart: () => false,
+    unreachable: () => [],
+    isOnlyMember: () => false,
+    diagnosis: () => ({ condition: 'serving' }),
+    roundTripMs: () => null,
+  });
+  const notePresence = createPresenceNoting(
+    contextWith({
+      record: { writePresence: async (note) => void notes.push(note) },
+      supervisor: { version: '3.5.36' },
+      volume: { use: () => null },
+      clock: { monotonicMs: () => nowMs },
+      ...context,
+    }),
+    sources,
+  );
+  function runRound(news: Partly<PresenceSources> = {}): Promise<void> {
+    Object.assign(sources, news);
+    nowMs += 990;
+    return notePresence();
+  }
+  return { notes, runRound };
+}
+
+const ofFollower = { progress: { ...progress, leads: false }, unreachable: [], hasUnstoredPart: false };
+
+test.each<[string, Partly<PresenceSources>, object]>([
+  ['the leadership', leading, { progress: { ...progress, leads: true }, coverage }],
+  ['an overdue write', { overdueWrite: () => ({ index: 7 }) }, { overdueWrite: { index: 7 } }],
+  ['an unstored part', { hasUnstoredPart: () => true }, { hasUnstoredPart: true }],
+  ['a lost service', { unreachable: () => ['s3'] }, { unreachable: ['s3'] }],
+  [
+    'a hung member',
+    { diagnosis: () => ({ condition: 'hung' }), ownSample: () => null },
+    { diagnosis: { condition: 'hung' }, progress: undefined },
+  ],
+])('%s is noted in the next round', async (_, news, fields) => {
+  const { notes, runRound } = startFollower();
+  await runRound();
+  await runRound(news);
+  expect(notes).toEqual([ofFollower, { ...ofFollower, ...fields }]);
+});
+
+test.each([
+  ['follower', {}],
+  ['leader', leading],
+  ['onlyMember', { ...leading, isOnlyMember: () => true }],
+] as const)('without news, the role %s has the pace that the other agents expect', async (role, sources) => {
+  const { notes, runRound } = startFollower();
+  for (let second = 0; second < 61; second++) await runRound(sources);
+  expect(notes).toHaveLength(Math.ceil(61_000 / presenceEveryMs[role]));
+});
+
+function failOnVolume(): never {
+  throw new Error('EIO');
+}
+
+test.each<[string, Partly<AgentContext>, object[]]>([
+  ['notes the free space of its volume', { volume: { use: () => 7 } }, [{ ...ofFollower, freeBytes: 7 }]],
+  ['writes its note although its volume has a fault', { volume: { use: failOnVolume } }, [ofFollower]],
+  ['without a member writes no note', { supervisor: { version: null } }, []],
+])('an agent %s', async (_, context, expected) => {
+  const { notes, runRound } = startFollower(context);
+  await runRound();
+  expect(notes).toEqual(expected);
 });

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { compareWithNotes, createOverdueFollowing } from '#model/data/overdueWrites.ts';
+import { compareWithNotes, createOverdueFollowing, describeLateArchive } from '#model/data/overdueWrites.ts';
 import type { Coverage, OverdueWrite, PresenceRecord } from '#model/record/presence.ts';
 import { partly } from '../../../partly.ts';
 
@@ -25,6 +25,9 @@ test.each<[string, string, readonly object[] | null, object]>([
   ['a note of the cluster before a recovery', 'none', [ofLeader(170, { clusterId: 'old' })], {}],
   ['entries that no agent has read', 'unknown', [ofLeader(170, { next: 'unread' })], {}],
   ['an archive that waits for its first backup', 'unknown', [ofLeader(170, { index: 0 })], {}],
+  ['a write of the cluster before a recovery', 'none', [{ overdueWrite: { ...overdueWrite, clusterId: 'old' } }], {}],
+  ['the note of a follower', 'none', [{ ...ofLeader(170), coverage: undefined }], {}],
+  ['a survivor without entries before the first backup', 'unknown', [ofLeader(170, { index: 0 })], { lastIndex: 0 }],
   ['a table that does not answer', 'unknown', null, {}],
 ])('the verdict for %s is %s', (_, verdict, given, end) => {
   const notes = partly<readonly PresenceRecord[] | null>(given);
@@ -49,5 +52,14 @@ test('the newest overdue write is kept without the leadership, until the archive
   const newest = follow(first, stuck, sampleAt(112, 60, 3));
   expect([first?.index, newest?.index]).toEqual([37, 41]);
   expect([follow(newest, stuck, null), follow(newest, null, null)]).toEqual([newest, newest]);
-  expect(follow(newest, { ...stuck, index: 60 }, null)).toBeNull();
+  expect(follow(newest, { ...stuck, index: 41 }, null)).toBeNull();
+  expect(follow(newest, { ...stuck, clusterId: 'new' }, null)).toBeNull();
+});
+
+test.each([
+  [[{ overdueWrite }, ofLeader(170)], /00:01:40.*00:02:50/],
+  [null, /00:01:40.*cannot be read/],
+])('the operator learns for which time the archive was late (%#)', (notes, text) => {
+  const late = compareWithNotes(null, partly({ notes, clusterId: undefined, archivedUntilMs: 100_000 }));
+  expect(describeLateArchive(late)).toMatch(text);
 });
