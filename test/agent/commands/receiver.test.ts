@@ -9,20 +9,20 @@ import { replace } from '../../fakes/builtins.ts';
 import { newFolder } from '../../folders.ts';
 import { partly } from '../../partly.ts';
 import { healthyMember } from '../model/members.ts';
-import { contextWith } from './fakeMember.ts';
+import { contextWith, failing, type Parts } from './fakeMember.ts';
 
 beforeEach(() => void jest.useFakeTimers());
 afterEach(() => void jest.useRealTimers());
 
 /** Its commands wait until `end` is called. */
-function agent(state = newFolder()) {
+function agent(state = newFolder(), parts: Parts = {}) {
   const { promise, resolve: end, reject: fail } = Promise.withResolvers<object>();
   const work = jest.fn(() => promise);
   const tokens = {
     heartbeat: jest.fn(async (_token: string) => true),
     finish: jest.fn(async (_token: string, _outcome: object) => {}),
   };
-  const upgrade = contextWith({ record: { readLock: work }, disk: { hasMember: () => false } });
+  const upgrade = contextWith({ record: { readLock: work }, disk: { hasMember: () => false }, ...parts });
   const health = { observe: work, withDataMs: (ms: number) => ms };
   const options = { state, tokens, log: () => {}, current: work, health, upgrade };
   const { receive, resume } = createCommands(partly(options));
@@ -113,4 +113,49 @@ test('a cause that quotes a long key fits into the output of Run Command, and ke
   const line = JSON.stringify(await reply);
   expect(line.length).toBeLessThan(24_000);
   expect(line).toContain('Delete that key');
+});
+
+const repairing = { holder: 'an execution', token: 7, allowsRepairs: true };
+const withLock = (more: object): Parts => ({ record: { readLock: async () => ({ ...repairing, ...more }) } });
+const withView = (more: object): Parts => ({
+  readClusterView: async () => ({ state: null, leaderless: true, ...more }),
+});
+const withDescription = (more: object): Parts => ({
+  describe: async () => ({ answersReads: false, problems: [], ...more }),
+});
+const withoutQuorum = { ...withLock({}), ...withView({}), ...withDescription({}) };
+const electing = withView({ leaderless: false });
+
+test.each<[string, boolean, Parts]>([
+  ['no member has a leader', true, {}],
+  [
+    'EC2 has lost the majority',
+    true,
+    { ...electing, ...withDescription({ problems: [{ heading: 'quorum-permanently-lost', text: 'lost' }] }) },
+  ],
+  ['the members may be electing a leader', false, electing],
+  ['the other members serve', false, withView({ state: {} })],
+  ['this member serves', false, withDescription({ answersReads: true })],
+  ['the only member restarts', false, withView({ alone: true })],
+  ['the operation does not judge losses', false, withLock({ allowsRepairs: false })],
+  ['another operation has the lock', false, withLock({ token: 8 })],
+  ['the lock cannot be read', false, { record: { readLock: failing('throttled') } }],
+])("if %s, the operation's wait for a command fails early: %s", async (_, fails, parts) => {
+  const { send, outcome } = agent(newFolder(), { ...withoutQuorum, ...parts });
+  await send({ taskToken: 'one', fencingToken: 7, heartbeatSeconds: 1 });
+  await jest.advanceTimersByTimeAsync(1_000);
+  expect(await outcome()).toEqual(fails ? expect.objectContaining({ fault: 'MemberNotHealthy' }) : undefined);
+});
+
+test('the operation keeps waiting for the command that brings the quorum back', async () => {
+  const { send, outcome, tokens } = agent(newFolder(), { ...withoutQuorum, install: () => new Promise(() => {}) });
+  await send({
+    command: 'reviveMember',
+    input: { version: '3.5.36', timeoutMs: 1 },
+    taskToken: 'one',
+    fencingToken: 7,
+  });
+  await jest.advanceTimersByTimeAsync(60_000);
+  expect(tokens.heartbeat).toHaveBeenCalled();
+  expect(await outcome()).toBeUndefined();
 });

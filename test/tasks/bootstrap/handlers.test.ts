@@ -183,3 +183,31 @@ test('a clone accepts NOSPACE, and its output says what is refused and what fell
   const warnings = [expect.stringContaining('refuses other writes'), 'the revisions are not higher'];
   expect(await run('confirmMembership', { members })).toMatchObject({ warnings });
 });
+
+const firstMembers = [one, two, three].map((instanceId) => ({ instanceId, zone: 'a' }));
+
+test('a bootstrap continues without one of three members, but not after the loss of another', async () => {
+  inGroup(one, two);
+  const left = await run('dropLostMembers', { record: { members: firstMembers } });
+  expect(left).toMatchObject({ members: firstMembers.slice(0, 2), lost: [three] });
+  instance(two, 'terminated');
+  await expect(run('dropLostMembers', { record: left })).rejects.toMatchObject(fault('BootstrapMemberMissing', three));
+});
+
+test.each([
+  ['no quorum has started', {}, [one], [one], `Terminate ${one}`],
+  ['a quorum may have served', {}, [one], [two, three], `keep ${one}`],
+  ['the cluster had data before', { state: 'created' }, [one], [], 'Terminate no instance'],
+  ['no instance is left', {}, [], [], 'has not terminated all'],
+])('the advice after a lost majority destroys no data: %s', async (_, more, left, started, advice) => {
+  inGroup(...left);
+  await record(Object.fromEntries(started.map((id) => [`started#${id}`, {}])));
+  const dropped = run('dropLostMembers', { record: { members: firstMembers, ...more } });
+  await expect(dropped).rejects.toMatchObject(fault('BootstrapMemberMissing', advice));
+});
+
+test('a member that was lost before its start gets a claim, so that the agents remove it', async () => {
+  await record({ bootstrap: { members: firstMembers } });
+  await markCreated({ execution, membership: { ...membership, lost: [three] } });
+  expect(await items('started#')).toMatchObject([{ item: `started#${three}`, zone: 'a' }]);
+});

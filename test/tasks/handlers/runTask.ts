@@ -139,7 +139,7 @@ export interface GroupSettings {
 
 /**
  * Sets a group.
- * @param instances ids, followed by the lifecycle state unless that is `InService`
+ * @param instances ids, followed by the lifecycle state unless that is `InService`, and by the health
  */
 export function setGroup(instances: readonly string[], settings: GroupSettings = {}): void {
   const { region = home, desired: desiredCapacity = instances.length, maxSize = 6, suspended = [] } = settings;
@@ -148,8 +148,10 @@ export function setGroup(instances: readonly string[], settings: GroupSettings =
   regionOf(region).services.autoscaling.updateGroup('etcd-etcd', { desiredCapacity, maxSize, suspendedProcesses });
   const table = instancesIn(region);
   for (const { instanceId } of table.all()) table.delete(instanceId);
-  for (const [instanceId = '', lifecycleState = 'InService'] of instances.map((one) => one.split(' '))) {
-    const instance = { instanceId, group: 'etcd-etcd', zone: `${region}a`, health: 'Healthy', launchTemplate: {} };
+  for (const [instanceId = '', lifecycleState = 'InService', health = 'Healthy'] of instances.map((one) =>
+    one.split(' '),
+  )) {
+    const instance = { instanceId, group: 'etcd-etcd', zone: `${region}a`, health, launchTemplate: {} };
     table.put(instanceId, { ...instance, lifecycleState } as GroupMember);
   }
 }

@@ -187,3 +187,8 @@ test('a completed hook is not completed again while an older answer has it waiti
   for (const ms of [0, 5_000, 10_000]) await roundAt(ms);
   expect(completeLifecycleAction).toHaveBeenCalledTimes(2);
 });
+
+test('a lock that allows repairs is the reason for the pause, also while no member answers', async () => {
+  const context = contextWith({ record: { readLock: inOrder(open) }, readClusterView: inOrder(noView) });
+  expect((await createHousekeeping(context).round()).round).toMatchObject({ code: 'lockHeld' });
+});

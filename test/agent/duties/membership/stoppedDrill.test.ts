@@ -1,6 +1,6 @@
 /** The leader's agent frees the lock that a stopped drill has left. */
 import { marshall } from '@aws-sdk/util-dynamodb';
-import { expect, test } from '@jest/globals';
+import { expect, jest, test } from '@jest/globals';
 import type { LockRecord } from '#model/record/record.ts';
 import { createHousekeeping } from '../../../../agent/duties/membership/housekeeping.ts';
 import { table, useLocalTable } from '../../clients/aws/localTable.ts';
@@ -22,11 +22,13 @@ test.each<[string, LockRecord, LockRecord, LockRecord]>([
 ])('the lock of %s', async (_, read, stored, expected) => {
   await openClient().putItem({ TableName: table, Item: marshall(stored) });
   const record = recordOf('etcd');
+  const audit = jest.fn(async () => {});
   const context = contextWith({
-    record: { ...record, readLock: async () => read },
+    record: { ...record, audit, readLock: async () => read },
     readClusterView: async () => ({ state: null, reason: 'not needed' }),
     clock: { awsMs: () => nowMs },
   });
   await createHousekeeping(context).round();
   expect(await record.readLock()).toEqual(expected);
+  expect(audit).toHaveBeenCalledTimes(expected === free ? 1 : 0);
 });

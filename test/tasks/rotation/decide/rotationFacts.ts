@@ -40,7 +40,7 @@ export const recordOf = (changes: Partial<RotationRecord> = {}): RotationRecord 
   ...changes,
 });
 
-export interface Seen extends Partial<Pick<Description, 'phase' | 'seesNoLeader'>> {
+export interface Seen extends Partial<Pick<Description, 'phase' | 'seesNoLeader' | 'answersReads'>> {
   readonly leader?: string;
   /** Names in its member list. */
   readonly lists?: readonly string[];
@@ -62,6 +62,7 @@ export function reportOf(name: string, members: readonly string[], seen: Seen = 
     instanceId: name,
     phase: seen.phase ?? 'running',
     ...(seen.seesNoLeader && { seesNoLeader: true }),
+    ...(seen.answersReads && { answersReads: true }),
     reason: 'etcd is kept running',
     etcd: { version },
     problems: [],

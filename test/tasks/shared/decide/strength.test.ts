@@ -1,0 +1,84 @@
+/** Whether a cluster that has lost an instance has a quorum, and its full strength. */
+import { expect, test } from '@jest/globals';
+import { isMajorityLost, listLeaderless } from '../../../../tasks/shared/decide/lostQuorum.ts';
+import type { MemberReport } from '../../../../tasks/shared/decide/memberReports.ts';
+import {
+  listSilent,
+  strengthProblems,
+  whyMembersAreMissing,
+  whyReleaseHasFailed,
+} from '../../../../tasks/shared/decide/strength.ts';
+import { partly } from '../../../partly.ts';
+import { groupOf, instance, reportOf, reportsOf, type Seen, whole } from '../../rotation/decide/rotationFacts.ts';
+import { names } from './surveys.ts';
+
+/** Returns the reports of three members, of which only the first ones answer. */
+const answering = (...seen: readonly Seen[]): MemberReport[] =>
+  names.map((instanceId, at) =>
+    seen[at] ? reportOf(instanceId, names, seen[at]) : { instanceId, description: null, problem: 'no answer' },
+  );
+const alone = { lists: ['i-1'] };
+
+test.each<[string, boolean, MemberReport[], string[], string[]]>([
+  ['one of three is lost', false, answering({}), ['i-3'], names],
+  ['two of three are lost', true, answering({}), ['i-2', 'i-3'], []],
+  ['a member still serves', false, answering({ answersReads: true }), ['i-2', 'i-3'], names],
+  ['the lost ones have left the cluster', false, answering(alone), ['i-2', 'i-3'], names],
+  ['a voter and a learner are left', true, answering({ learners: ['i-2'] }), ['i-3'], names],
+  ['the only member is lost', true, answering(), ['i-1'], ['i-1']],
+  ['the members are unknown', false, answering(), [], []],
+])('if %s, the majority is lost: %s', (_, isLost, ...facts) => {
+  expect(isMajorityLost(...facts)).toBe(isLost);
+});
+
+const old = { version: '3.3.27' };
+
+test.each<[string, string[], MemberReport[]]>([
+  ['one reports that', ['i-1'], answering({ seesNoLeader: true })],
+  ['another one serves', [], answering({ seesNoLeader: true }, { answersReads: true })],
+  ['only the agents of the others are silent', [], answering({})],
+  ['a minority of etcd 3.3 still names its leader', ['i-1'], answering(old)],
+  ['a majority of etcd 3.3 names its leader', [], answering(old, old)],
+  [
+    'an instance beside that minority has no member',
+    ['i-1'],
+    [...answering(old), partly({ instanceId: 'i-4', description: { member: null, etcd: old } })],
+  ],
+])('if %s, the members without a leader are %j', (_, leaderless, reports) => {
+  expect(listLeaderless(reports)).toEqual(leaderless);
+});
+
+test('only members are silent, and the expected ones stand for a missing list', () => {
+  expect(listSilent(answering(alone), names)).toEqual([]);
+  expect(listSilent(answering(), ['i-1'])).toEqual(['i-1']);
+});
+
+test('members are missing only according to a list', () => {
+  expect(whyMembersAreMissing([whole], answering(alone), 3)).toContain('1 of 3');
+  expect(whyMembersAreMissing([whole], answering(), 3)).toBeNull();
+});
+
+test.each([
+  ['3.5.35', '3.5.36', true],
+  ['3.5.36', '3.6.17', false],
+  ['3.5.36', '3.5.36', false],
+  ['3.6.17', '3.5.36', false],
+])('a crash of etcd 3.5.36 halts a hop from %s to %s: %s', (from, to, halts) => {
+  expect(whyReleaseHasFailed(answering({}, { phase: 'crashLooping' }), { from, to }) !== null).toBe(halts);
+});
+
+test.each<[string, boolean, MemberReport[]]>([
+  ['one member crashes', true, answering({}, {}, { phase: 'crashLooping' })],
+  ['two members lag', false, answering({}, { unwell: 'it lags' }, { unwell: 'it lags' })],
+  ['one is silent', false, answering({}, {})],
+  ['one is joining', false, answering({}, {}, { phase: 'joining' })],
+  ['one is a learner', false, reportsOf(names, { learners: ['i-3'] })],
+  ['the lost one is still listed', false, reportsOf(names, { lists: ['i-0', ...names] })],
+])('if %s, an operation that repairs one member can continue: %s', (_, continues, reports) => {
+  expect(strengthProblems([whole], reports, true).length === 0).toBe(continues);
+});
+
+test('a successor has to be in service', () => {
+  const group = groupOf([instance('i-1'), instance('i-2'), instance('i-3', 'c', 'Pending')]);
+  expect(strengthProblems([group], reportsOf(names), true)).toEqual([expect.stringContaining('i-3')]);
+});
