@@ -1,5 +1,6 @@
 /** Rules for membership changes, checked when a change commits. */
 import { quorum } from '#model/rules/membership.ts';
+import { getMinorFacts } from '#model/versions/minors.ts';
 import type { Change, ConfigMember } from './etcdRules.ts';
 import type { Proposer } from './life.ts';
 import type { Watch } from './watch.ts';
@@ -13,6 +14,8 @@ export interface Commit {
   /** The instance that added its member, by member id. */
   readonly addedBy: ReadonlyMap<string, string>;
   readonly inGroup: (instanceId: string) => boolean;
+  readonly version: string;
+  readonly isRestored?: boolean;
   readonly change: Change;
   readonly by: Proposer;
   readonly memberId: string;
@@ -21,9 +24,14 @@ export interface Commit {
 }
 
 export function checkCommit(commit: Commit): void {
-  checkQuorum(commit);
+  if (!regrowsWithoutLearners(commit)) checkQuorum(commit);
   checkRemoval(commit);
   checkNewMembers(commit);
+}
+
+/** A restored cluster has no other way to its second member, and lacks a quorum until that runs. */
+function regrowsWithoutLearners({ isRestored, version, change, before }: Commit): boolean {
+  return isRestored === true && !getMinorFacts(version).learners && change.kind === 'add' && before.length === 1;
 }
 
 /** Reports a change that lost the quorum although no member failed since the agent's last view. */

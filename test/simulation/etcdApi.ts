@@ -61,11 +61,8 @@ export function createEtcdApi({ etcd }: EtcdWorld, requests: EtcdRequests, store
     '/kv/put': (disk, { key, value }) => write(disk, v3Requests.put(key, value)),
     '/kv/deleterange': (disk, { key }) => write(disk, v3Requests.remove(key)),
     '/kv/compaction': (disk, { revision }) => write(disk, v3Requests.compact(Number(revision))),
-    '/cluster/member/list': async (disk) => {
-      // The list waits for no disk.
-      if (!(etcd.inSync(disk.node) && etcd.commits())) await quorum(disk.node);
-      return { members: membersOf(disk) };
-    },
+    // Without `linearizable`, the list needs neither a disk nor a quorum (measured with 3.2 and 3.4 to 3.7).
+    '/cluster/member/list': async (disk) => ({ members: membersOf(disk) }),
     '/cluster/member/add': async (disk, { peerURLs, isLearner }) => {
       const [peerUrl = ''] = peerURLs as readonly string[];
       const id = await change(disk.node, { kind: 'add', peerUrl, learner: isLearner === true });

@@ -40,6 +40,7 @@ export function createCluster(
   const disks = new Map<string, EtcdDisk>();
   const etcd = createEtcdModel({
     ...around,
+    isRestored: restored !== undefined,
     /** The leader decides about changes of the membership. */
     get version() {
       const all = [...disks.values()];

@@ -67,6 +67,8 @@ export interface EtcdModelOptions {
   readonly weather: Weather;
   readonly version: string;
   readonly inGroup: (instanceId: string) => boolean;
+  /** Whether the cluster has begun with one member, from stored data. */
+  readonly isRestored?: boolean;
 }
 
 export function createEtcdModel(options: EtcdModelOptions): EtcdModel {
@@ -304,7 +306,10 @@ export function createEtcdModel(options: EtcdModelOptions): EtcdModel {
     if (change.kind === 'add') addedBy.set(memberId, by.instanceId);
     checkCommit({ ...options, isWell, lastWellMs, addedBy, change, by, memberId, before: members, after });
     settleProposal({ committed: true, memberId });
+    const committer = leader?.data;
     apply(after);
+    // A leader also applies the addition with which it loses its quorum.
+    if (committer && leader === null && change.kind === 'add') committer.applied = history.length;
   }
 
   function settleProposal(outcome: { committed: boolean; memberId: string }): void {
