@@ -86,6 +86,7 @@ async function readEarlierAddresses(region: string, stackId: string, hasMigrated
   const { ClientEndpoints: endpoints, SecurityGroupId: groupId } = await readOutputs(stackId);
   return {
     ...(endpoints && { Tls: String(endpoints.startsWith('https:')) }),
+    // The templates of those releases give each rule for clients this description.
     ...(hasMigrated && groupId && { ClientPorts: (await listPortsOfRules(region, groupId, 'clients')).join() }),
   };
 }
