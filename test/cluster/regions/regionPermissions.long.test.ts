@@ -49,7 +49,7 @@ const unused: typeof elsewhere = [
     why: 'An upgrade that replaces the instances. For one region tested in permissions.long.test.ts.',
   },
   {
-    of: /^TlsTasksRole\w* (ssm:SendCommand|autoscaling:DescribeAutoScalingGroups) on /,
+    of: /^TlsTasksRole\w* (ssm:SendCommand|autoscaling:(DescribeAutoScalingGroups|(Suspend|Resume)Processes)) on /,
     why: 'MigrateToTls and RotateCertificateAuthority, which the scenario omits.',
   },
 ];
