@@ -74,3 +74,9 @@ test('a cluster without an archive has no time from which its writes are unknown
   const sources = partly<LossSources>({ archived: { state: null }, record: null });
   expect(await readLoss({ lastTerm: 2, lastIndex: 40 }, sources)).toEqual({ loss: null });
 });
+
+test('the writes of a survivor are unknown from the last time that the record covers', async () => {
+  await record(backupAt(40));
+  const sources = partly<LossSources>({ archived: { state: null }, record: archive });
+  expect(await readLoss({ lastTerm: 2, lastIndex: 40 }, sources)).toEqual({ loss: null, unknownSince: at(30) });
+});

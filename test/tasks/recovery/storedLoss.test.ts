@@ -28,6 +28,7 @@ async function findLoss(chosen: Parameters<typeof readLoss>[0] | number, more: o
 
 const exactly = (writes: number) => expect.objectContaining({ isKnown: true, writes, isCounted: true });
 const atLeast = (writes: number) => expect.objectContaining({ isKnown: true, writes, isCounted: false });
+const state = { backup: { key: 'base/etcd/backup', from: 10 }, parts: [{ term: 2, last: 30 }], atMs: ms(20) };
 const recordUntil = (index: number) => ({ ...archived, last: { term: 2, index }, writes: index });
 
 describe('the log', () => {
@@ -71,6 +72,17 @@ describe('the log', () => {
     expect(await findLoss(905)).toEqual(exactly(95));
   });
 
+  test('is counted after a gap, from the end of the state before it', async () => {
+    await storeArchive();
+    await storeTenWrites(41);
+    const parts = [
+      { term: 1, last: 20 },
+      { term: 2, last: 30 },
+    ];
+    const beforeGap = { state: { ...state, parts }, flaw: { until: at(20) } };
+    expect(await findLoss('archive', { archived: beforeGap })).toEqual(exactly(20));
+  });
+
   test('replaces the entries of a leader that was cut off, however many it has', async () => {
     await storeArchive();
     expect(await findLoss({ lastTerm: 1, lastIndex: 500_000 })).toEqual(atLeast(20));
@@ -111,7 +123,6 @@ describe('the newest backup', () => {
     expect(await findLoss(30, { resumedAt: at(30) })).toBeNull();
   });
 
-  const state = { backup: { key: 'archive/etcd/backup', from: 10 }, parts: [{ term: 2, last: 30 }], atMs: ms(20) };
   const withoutFlaw = { archived: { state, flaw: null, problem: null } };
   const recordBackup = () => record({ backup: { last: { archive, raftIndex: 40, at: at(29) } } });
 
