@@ -59,7 +59,7 @@ describe('the log', () => {
   });
 
   test('is counted from the last part that the survivor has, if the next one is deleted', async () => {
-    await remove((await storeArchive()).last);
+    remove((await storeArchive()).last);
     await storeTenWrites(31);
     expect(await findLoss(20)).toEqual(exactly(20));
     expect(await findLoss(25)).toEqual(atLeast(10));
@@ -90,7 +90,7 @@ describe('the log', () => {
 });
 
 describe('the newest backup', () => {
-  test.each<[string, number, object, object, unknown]>([
+  test.each<[string, number, Record<string, unknown>, object, unknown]>([
     ['adds nothing if the log has its last entry', 30, { v2Api: true }, {}, exactly(15)],
     ['adds nothing if the record has its last entry', 40, {}, { record: recordUntil(40) }, exactly(25)],
     ['adds nothing if it has the last revision of the log', 31, { lastRevision: 30 }, {}, exactly(15)],
