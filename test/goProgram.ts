@@ -7,9 +7,7 @@ import { join } from 'node:path';
 import { goEnvironment } from '../infra/local/etcd/build.ts';
 import { cacheFolder, locked } from '../infra/local/etcd/cache.ts';
 import { runProgram } from '../infra/local/etcd/program.ts';
-
-/** With the modules and options of this etcdctl, a build reuses its compiled packages. */
-const version = '3.5.36';
+import { etcdctlVersion } from '../infra/local/etcd/resolve.ts';
 
 /** Returns why no program can be built on this machine; null if one can. */
 export function whyNoGo(): string | null {
@@ -22,16 +20,19 @@ export function whyNoGo(): string | null {
  */
 export async function goProgram(sources: Readonly<Record<string, string>>): Promise<string> {
   const hash = createHash('sha256').update(JSON.stringify(sources)).digest('hex').slice(0, 12);
-  const program = join(cacheFolder(), `go-client-${version}-${hash}`);
+  const program = join(cacheFolder(), `go-client-${etcdctlVersion}-${hash}`);
   await locked('go-client', async () => {
     if (existsSync(program)) return;
     const why = whyNoGo();
     if (why !== null) throw new Error(`the Go client cannot be built: ${why}`);
     const cwd = mkdtempSync(join(tmpdir(), 'go-client-'));
-    cpSync(join(import.meta.dirname, `../infra/local/etcd/recipes/etcdctl-${version}`), cwd, { recursive: true });
+    // With the modules and options of etcdctl, a build reuses its compiled packages.
+    cpSync(join(import.meta.dirname, `../infra/local/etcd/recipes/etcdctl-${etcdctlVersion}`), cwd, {
+      recursive: true,
+    });
     for (const [name, text] of Object.entries(sources)) writeFileSync(join(cwd, name), text);
     const args = ['build', '-trimpath', '-buildvcs=false', '-ldflags=-s -w', '-o', `${program}.part`, '.'];
-    const env = goEnvironment('etcdctl', version);
+    const env = goEnvironment('etcdctl', etcdctlVersion);
     await runProgram('go', args, { cwd, env }).finally(() => rmSync(cwd, { recursive: true }));
     renameSync(`${program}.part`, program);
   });

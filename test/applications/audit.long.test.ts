@@ -19,7 +19,6 @@ import { onTestFinished } from '../jest/lifecycle.ts';
 import { ownAddress } from '../loopback.ts';
 import { installApiServer, prepareApiServers } from './apiServer.ts';
 import { openClientHost } from './clientHost.ts';
-import { etcdctlVersion } from './etcdctl.ts';
 import { recipeOf, usersOf } from './recipes.ts';
 
 const [configMaps, stored] = ['/api/v1/namespaces/default/configmaps', '/registry/configmaps/default/'];
@@ -67,7 +66,7 @@ test('top names who floods, history names who deleted, and its command brings th
     host.run(`npx etcd-appliance ${line} --stack etcd-etcd 2>errors || { cat errors; false; }`);
   const jsonOf = async (line: string) => JSON.parse(await command(`${line} --json`));
   await host.run(recipe.blockWith('client-certificate'));
-  const etcdctl = host.install(await resolveEtcdctl(etcdctlVersion));
+  const etcdctl = host.install(await resolveEtcdctl());
   host.start(
     'recorder',
     `exec '${etcdctl}' --endpoints=${url} --cacert=ca.crt --cert=kube.crt --key=kube.key watch --prefix '' --rev=1 -w json`,

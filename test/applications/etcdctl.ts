@@ -4,13 +4,11 @@ import { resolveEtcdctl } from '../../infra/local/etcd/resolve.ts';
 import type { Program } from './application.ts';
 import { startDriver } from './driver.ts';
 
-export const etcdctlVersion = '3.5.36';
-
 export const etcdctl: Program = {
   name: 'etcdctl',
-  install: () => resolveEtcdctl(etcdctlVersion),
+  install: () => resolveEtcdctl(),
   async start(host, recipe) {
-    host.install(await resolveEtcdctl(etcdctlVersion), 'etcdctl');
+    host.install(await resolveEtcdctl(), 'etcdctl');
     const script = join(import.meta.dirname, 'drivers/etcdctl.sh');
     const driver = await startDriver(host, `{\n${recipe.blockWith('export')}} >&2\nexec bash '${script}'`);
     // Each process needs about 30 ms of a core. Without a limit, one slow moment piles up more than can ever finish.

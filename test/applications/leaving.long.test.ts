@@ -32,7 +32,7 @@ afterAll(() => cluster?.close());
 async function openOwnHosts() {
   const programs = {
     etcd: await resolveEtcd(etcd),
-    etcdctl: await resolveEtcdctl(etcd),
+    etcdctl: await resolveEtcdctl(),
     etcdutl: await resolveEtcdutl(etcd),
   };
   const all = [1, 2, 3].map((number) => ({ name: `own-${number}`, address: ownAddress(number) }));

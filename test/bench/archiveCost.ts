@@ -107,7 +107,7 @@ export async function reportSnapshots(etcd: string, sizeMiB: number): Promise<vo
       await write(server.address, etcd, `filler/${n}`, randomBytes(768 * 1024).toString('base64'));
     const file = join(folder, 'snapshot.db');
     const saving = sleep(1_000).then(async () =>
-      promisify(execFile)(await resolveEtcdctl(etcd), ['snapshot', 'save', file, `--endpoints=${server.address}:2379`]),
+      promisify(execFile)(await resolveEtcdctl(), ['snapshot', 'save', file, `--endpoints=${server.address}:2379`]),
     );
     const times = await timesOf(target, 10);
     await saving;

@@ -2,14 +2,12 @@
 import { spawnSync } from 'node:child_process';
 import { releaseArchive } from '../../infra/local/etcd/archive.ts';
 import { progressPrinter } from '../../infra/local/etcd/progress.ts';
-import { resolveEtcd, resolveEtcdctl } from '../../infra/local/etcd/resolve.ts';
+import { etcdctlVersion, resolveEtcd, resolveEtcdctl } from '../../infra/local/etcd/resolve.ts';
 import { chromiumOrInstall } from '../chromium.ts';
 import { installPackage } from '../packages.ts';
 import { installPythonTool, pythonToolMissing } from '../pythonTools.ts';
 import { isSimulated, kindOf, mainFiles } from '../suites.ts';
 import { say } from './count.ts';
-
-const etcdctlVersion = '3.5.36';
 
 export async function prepareFor(files: readonly string[]): Promise<void> {
   // The list depends on `TESTS`, which the run has set by now.
@@ -31,7 +29,7 @@ export async function installAllReleases(): Promise<void> {
 
 async function installEtcdctl(): Promise<void> {
   const progress = progressPrinter(process.stderr);
-  const etcdctl = await resolveEtcdctl(etcdctlVersion, { onProgress: progress.show }).finally(() => progress.end());
+  const etcdctl = await resolveEtcdctl({ onProgress: progress.show }).finally(() => progress.end());
   say(`etcdctl ${etcdctlVersion}: ${etcdctl}`);
 }
 

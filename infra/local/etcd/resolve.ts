@@ -26,9 +26,12 @@ export function resolveEtcd(version: string, options: ResolveOptions = {}): Prom
   return resolveProgram('etcd', version, options);
 }
 
+/** The newest with a recipe, so that it is also available without GitHub. */
+export const etcdctlVersion = '3.5.36';
+
 /** Returns the path of etcdctl, from recipes/ or an official release. Throws as resolveEtcd. */
-export function resolveEtcdctl(version: string, options: ResolveOptions = {}): Promise<string> {
-  return resolveProgram('etcdctl', version, options);
+export function resolveEtcdctl(options: ResolveOptions = {}): Promise<string> {
+  return resolveProgram('etcdctl', etcdctlVersion, options);
 }
 
 /** Returns the path of etcdutl (3.5 and later), from recipes/ or an official release. Throws as resolveEtcd. */

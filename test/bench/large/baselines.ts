@@ -10,7 +10,6 @@ import { endBareEtcd, randomNetwork, startBareEtcd } from '../bareEtcd.ts';
 import { findFollower, measureSeconds, run, runClient, type Scene } from './scene.ts';
 
 const place = { Bucket: 'baseline', Key: 'snapshot.db' };
-const etcdctlVersion = '3.5.36';
 
 function transfer({ cluster }: Scene, kind: 'upload' | 'download', file: string): Promise<number> {
   return runClient({ kind, client: { ...sdkOptions(cluster.localAws), forcePathStyle: true }, place, file });
@@ -25,7 +24,7 @@ async function inFolder<Result>({ cluster }: Scene, work: (folder: string) => Pr
 /** Returns a function that runs etcdctl in this folder, against a follower. */
 async function prepareEtcdctl(scene: Scene, cwd: string): Promise<(...words: string[]) => Promise<string>> {
   const { identity } = scene.cluster;
-  const [{ address }, etcdctl] = await Promise.all([findFollower(scene), resolveEtcdctl(etcdctlVersion)]);
+  const [{ address }, etcdctl] = await Promise.all([findFollower(scene), resolveEtcdctl()]);
   const files = Object.entries({ cert: identity?.certificate, key: identity?.key, cacert: identity?.authorities });
   for (const [name, pem = ''] of files) writeFileSync(join(cwd, name), pem);
   const flags = [`--endpoints=${clientUrl(address, true)}`, ...files.map(([name]) => `--${name}=${name}`)];

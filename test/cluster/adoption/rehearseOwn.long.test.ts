@@ -26,7 +26,7 @@ test('a team rehearses an adoption to its end, and each refusal names its cause'
   const inOldFolder = (script: string) => inShell(`set -e\ncd '${old.folder}'\n${script}`);
   writeFileSync(join(old.folder, 'value'), 'x'.repeat(1_800_000));
   const asRoot = `--endpoints https://${address}:2379 --cacert old-ca.crt --cert root.crt --key root.key`;
-  await inOldFolder(`'${await resolveEtcdctl('3.5.36')}' ${asRoot} put /large < value`);
+  await inOldFolder(`'${await resolveEtcdctl()}' ${asRoot} put /large < value`);
 
   const folder = dataFolder();
   const options = ['--data', folder, '--etcd', etcd, '--members', '1', '--set', 'recordTtlSeconds=1'];

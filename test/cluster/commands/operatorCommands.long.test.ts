@@ -18,7 +18,7 @@ beforeAll(async () => {
   keepEndpoints(cluster);
   const bin = join(cluster.folder, 'bin');
   mkdirSync(bin);
-  symlinkSync(await resolveEtcdctl('3.5.36'), join(bin, 'etcdctl'));
+  symlinkSync(await resolveEtcdctl(), join(bin, 'etcdctl'));
   env = { ...process.env, PATH: `${bin}:${process.env.PATH}`, ETCD_APPLIANCE_DATA: cluster.folder };
   await eventually('no problems', async () => (await run('status')).code === 0);
 });

@@ -57,7 +57,7 @@ testWithDiscovery('an operator recovers from a permanent loss of the quorum', as
 });
 
 testWithDiscovery('an operator sets up etcdctl, and frees space with it', async () => {
-  host.install(await resolveEtcdctl(etcd), 'etcdctl');
+  host.install(await resolveEtcdctl(), 'etcdctl');
   const [set = '', status = ''] = alarmCommands();
   const lines = [...(await commandsOf('set-up-etcdctl')), 'PREFIX=orders/', ...(await commandsOf('no-space'))];
   expect(await paste(set, `export TMPDIR=${host.folder}`, ...lines)).toContain('compacted revision');

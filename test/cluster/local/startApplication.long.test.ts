@@ -113,7 +113,7 @@ test('the printed endpoints last through a rotation, and through starts with oth
   const version = `${curl} --resolve ${new URL(clientUrl).host}:${address} ${clientUrl}/version`;
   await within(120_000, 'the load balancer has a target', () => inShell(version).catch(() => null));
   if (!hasLocalDns) return;
-  const etcdctl = await resolveEtcdctl('3.5.36');
+  const etcdctl = await resolveEtcdctl();
   for (const urls of [clientUrl, resumed.clientEndpoints?.join(',')]) {
     const get = withLocalDns(resumed, `'${etcdctl}' get /app/last/ --print-value-only`);
     expect(await inShell(`${shell} ETCDCTL_ENDPOINTS=${urls} ${get}`)).toBe('value\n');

@@ -52,7 +52,7 @@ export async function openEtcdDiscovery(cluster: TestCluster, version: string): 
   writeFileSync(certificate, identity.certificate);
   writeFileSync(authorities, identity.authorities);
   const shown = [`--cacert=${authorities}`, `--cert=${certificate}`, `--key=${key}`];
-  const [etcd, etcdctl] = [await resolveEtcd(version), await resolveEtcdctl(version)];
+  const [etcd, etcdctl] = [await resolveEtcd(version), await resolveEtcdctl()];
   const domain = `--discovery-srv=${cluster.outputs.DiscoveryDomain}`;
   const served: ChildProcess[] = [];
 

@@ -17,7 +17,7 @@ type Etcdctl = (...args: readonly string[]) => Promise<string>;
 
 /** Returns an etcdctl 3.5.36 for this member with this identity. */
 export async function etcdctlAs(address: string, { certificate, key, authorities }: TlsIdentity): Promise<Etcdctl> {
-  const program = await resolveEtcdctl('3.5.36');
+  const program = await resolveEtcdctl();
   return async (...args) => {
     const folder = newFolder();
     const files = { cert: certificate, key, cacert: authorities };

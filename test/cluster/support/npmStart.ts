@@ -56,7 +56,7 @@ export async function ready(started: Command, folder: string): Promise<Endpoints
 
 /** Returns the start of a shell script: the printed `export` lines, and the command `etcdctl`. */
 export async function printedShell(started: Command): Promise<string> {
-  const etcdctl = `etcdctl() { '${await resolveEtcdctl('3.5.36')}' "$@"; }`;
+  const etcdctl = `etcdctl() { '${await resolveEtcdctl()}' "$@"; }`;
   return ['set -e', etcdctl, ...printedLines(started, 'export'), ''].join('\n');
 }
 

@@ -40,7 +40,7 @@ async function command(...args: readonly string[]): Promise<string> {
 
 async function expectLineWorks(printed: string): Promise<void> {
   const script = `etcdctl() { "$0" "$@"; }; ${/^ {2}etcdctl .*/m.exec(printed)?.[0]}`;
-  const { code, text } = await startCommand('sh', ['-c', script, await resolveEtcdctl('3.5.36')]).ended;
+  const { code, text } = await startCommand('sh', ['-c', script, await resolveEtcdctl()]).ended;
   expect([code, text]).toEqual([0, expect.stringContaining('is healthy')]);
 }
 

@@ -83,10 +83,7 @@ test('an empty cluster waits for no certificate, publishes its names after auth,
 test('a cluster from a snapshot file without auth never serves a client without a user', async () => {
   const file = join(newFolder(), 'etcd.db');
   const source = await startEtcd(version, ownAddress(1));
-  const [etcdctl, args] = [
-    await resolveEtcdctl(version),
-    [`--endpoints=${source.address}:2379`, 'snapshot', 'save', file],
-  ];
+  const [etcdctl, args] = [await resolveEtcdctl(), [`--endpoints=${source.address}:2379`, 'snapshot', 'save', file]];
   await within(60_000, 'the snapshot', () => promisify(execFile)(etcdctl, args));
   await source.stop();
   cluster = await openTestCluster({

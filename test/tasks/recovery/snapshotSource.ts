@@ -48,7 +48,7 @@ export async function runningEtcd(
   const server = await startEtcd(version, address, folder, flags);
   onTestFinished(server.kill);
   await eventually('the cluster version', async () => (await readEtcdVersion(address, 5_000)).cluster, 120_000);
-  const program = await resolveEtcdctl('3.5.36');
+  const program = await resolveEtcdctl();
   async function etcdctl(...args: string[]): Promise<string> {
     const options = [`--endpoints=${address}:2379`, '--dial-timeout=30s', '--command-timeout=30s'];
     return (await promisify(execFile)(program, [...options, ...args])).stdout.trim();

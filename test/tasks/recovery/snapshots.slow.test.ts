@@ -41,7 +41,7 @@ beforeAll(async () => {
     symlinkSync(await resolveEtcd(version), join(folder, 'etcd'));
     if (version > '3.5') symlinkSync(await resolveEtcdutl(version), join(folder, 'etcdutl'));
   }
-  const program = await resolveEtcdctl('3.5.36');
+  const program = await resolveEtcdctl();
   etcdctl = (...args) =>
     execFileSync(program, [`--endpoints=${address}:2379`, ...args], { encoding: 'utf8', stdio: 'pipe' }).trim();
 });
