@@ -1,4 +1,6 @@
 /** A client overwrites one large value, with more bytes in all than the instances have memory. */
+
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
 import { newest } from '../../etcdVersions.ts';
@@ -15,7 +17,9 @@ import { archiveIn } from '../support/record.ts';
 const memoryMiB = 768;
 /** A defragmentation would restart the members too. */
 const settings = { defragmentAbovePercent: 100 };
-const load = { keys: 1, bytes: 1_000_000, rate: 4, count: 800, compact: 20 };
+const load = { keys: 1, bytes: 1_000_000, rate: 4, compact: 20 };
+/** The load has then written more than the memory. */
+const leastLoadMs = 205_000;
 
 // The flag for the entries to catch up has another name from 3.6 on.
 test.each([latestPatch('3.5'), newest])(
@@ -27,6 +31,7 @@ test.each([latestPatch('3.5'), newest])(
     const archive = await archiveIn(cluster);
 
     const client = await startGoLoad(cluster, load);
+    const leastLoad = sleep(leastLoadMs, null, { ref: false });
     onTestFinished(client.stop);
     await within(
       120_000,
@@ -38,8 +43,10 @@ test.each([latestPatch('3.5'), newest])(
     await replace(cluster, follower.instanceId);
     await settled(cluster, 3);
     const joinedAtMs = Date.now();
-    const requests = await client.ended;
+    await Promise.all([leastLoad, sleep(2_000)]);
+    const requests = await client.stop();
 
+    expect(requests.length * load.bytes).toBeGreaterThan(memoryMiB * 2 ** 20);
     expect(limit.killed).toEqual([]);
     expect(requests.filter(({ atMs }) => atMs > replacedAtMs && atMs < joinedAtMs)).not.toEqual([]);
     expect(Math.max(...requests.map(({ atMs }) => atMs))).toBeGreaterThan(joinedAtMs);
