@@ -23,7 +23,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster?.close());
 
-const deploy = (generation: number) => deployGeneration(cluster, size, generation);
+const deploy = (generation: number) => deployGeneration(cluster, size, generation, { tls: false });
 const run = (task: string, input: object) =>
   invokeSigner(cluster, { task, input, state: 'of a test', redrives: 0, execution: holder });
 const read = () => run('readAuthorities', {});
