@@ -142,6 +142,8 @@ const ofConsoles = [
   'cloudwatch:GetDashboard',
   'cloudwatch:GetMetricData',
   'cloudwatch:ListDashboards',
+  'dynamodb:DescribeTable',
+  'dynamodb:ListTables',
   'states:DescribeStateMachine',
   'states:DescribeStateMachineForExecution',
   'states:ListStateMachineAliases',
