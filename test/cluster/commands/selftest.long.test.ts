@@ -37,7 +37,8 @@ test('a whole run with a preset passes, measures AWS, leaves nothing, and does n
     ]),
   );
   expect(report).toMatch(/region: eu-west-1.*earlier image.*KMS key \S+ which is free until AWS deletes it/s);
-  expect(report).toMatch(/becomes a voter .*\| 3 \| \w+ \|/);
+  // The rotation replaces a fourth instance if the first three leave the zones unbalanced.
+  expect(report).toMatch(/becomes a voter .*\| [34] \| \w+ \|/);
   expect(report).not.toContain('not measured');
   expect(report).not.toContain(own.localAws.context.account);
   expect(selftest.temporary()).toEqual([]);

@@ -121,7 +121,8 @@ describe('RotateInstances', () => {
     const plan = JSON.parse(end.output ?? '{}') as { order: { instanceId: string; leads: boolean }[]; steps: string[] };
     expect(plan.order.map(({ instanceId }) => instanceId).sort()).toEqual(group.instances);
     expect(plan.order.at(-1)).toMatchObject({ instanceId: await leader(), leads: true });
-    expect(plan.steps).toHaveLength(7);
+    const terminated = plan.steps.flatMap((step) => /terminate (i-\w+)/.exec(step)?.[1] ?? []);
+    expect(terminated).toEqual(plan.order.map(({ instanceId }) => instanceId));
     expect(await Promise.all([groupOf(cluster), lockOf(cluster), rotationOf(cluster)])).toEqual([
       group,
       lock,
