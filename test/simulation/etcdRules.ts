@@ -41,11 +41,20 @@ export function refusal(change: Change, facts: RuleFacts): string | null {
 }
 
 /**
- * Returns whether a member closes the connection to a peer that has been silent for 5 s. From 3.5 on, it waits until TCP
- * gives up: `NewTimeoutTransport` sets `Dial`, which Go ignores beside `DialContext` (measured with 3.5.36).
+ * These releases wait until TCP gives up: `NewTimeoutTransport` sets `Dial`, which Go ignores beside `DialContext`
+ * (etcd: client/pkg/transport; measured with 3.5.36). The next patch of each minor corrects that.
  */
+const releasesWithoutPeerTimeout = [
+  { first: '3.5.0', last: '3.5.36' },
+  { first: '3.6.0', last: '3.6.17' },
+  { first: '3.7.0', last: '3.7.4' },
+];
+
+/** Returns whether a member closes the connection to a peer that has been silent for 5 s. */
 export function noticesSilence(version: string): boolean {
-  return compareVersions(version, '3.5.0') < 0;
+  return !releasesWithoutPeerTimeout.some(
+    ({ first, last }) => compareVersions(version, first) >= 0 && compareVersions(version, last) <= 0,
+  );
 }
 
 function addRefusal({ peerUrl, learner }: { peerUrl: string; learner: boolean }, facts: RuleFacts): string | null {

@@ -21,7 +21,7 @@ export interface Sequence {
 type Step = () => Promise<string>;
 
 const steps = 10;
-/** etcd 3.4 notices a silent peer after 5 s, and counts a connected one after 5 s (ConnReadTimeout, HealthInterval). */
+/** etcd notices a silent peer after 5 s, and counts a connected one after 5 s (ConnReadTimeout, HealthInterval). */
 const noticedMs = 12_000;
 /** The model has settled by then. */
 const settledMs = 30_000;
