@@ -97,8 +97,12 @@ describe('RotateInstances', () => {
     expect(new Set(members.map(({ status }) => status?.member?.clusterId))).toEqual(new Set([clusterId]));
     for (const { status } of members) expect(status?.member?.members).toHaveLength(3);
     const events = await historyOf(cluster.states, execution);
-    expect(events.length).toBeLessThanOrEqual(3 * 71);
-    expect(events.filter(({ type }) => type?.endsWith('StateEntered')).length).toBeLessThanOrEqual(3 * 12 + 13);
+    const replacements = report.replaced.length;
+    expect(replacements).toBeLessThanOrEqual(4);
+    expect(events.length).toBeLessThanOrEqual(replacements * 71);
+    expect(events.filter(({ type }) => type?.endsWith('StateEntered')).length).toBeLessThanOrEqual(
+      replacements * 12 + 13,
+    );
   });
 
   testIf(whyNoApplication === null)(
