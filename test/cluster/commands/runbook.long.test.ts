@@ -59,7 +59,9 @@ testWithDiscovery('an operator recovers from a permanent loss of the quorum', as
 testWithDiscovery('an operator sets up etcdctl, and frees space with it', async () => {
   host.install(await resolveEtcdctl(), 'etcdctl');
   const [set = '', status = ''] = alarmCommands();
-  const lines = [...(await commandsOf('set-up-etcdctl')), 'PREFIX=orders/', ...(await commandsOf('no-space'))];
+  // The section's other way out is larger instances.
+  const freeing = (await commandsOf('no-space')).filter((line) => line.startsWith('etcdctl '));
+  const lines = [...(await commandsOf('set-up-etcdctl')), 'PREFIX=orders/', ...freeing];
   expect(await paste(set, `export TMPDIR=${host.folder}`, ...lines)).toContain('compacted revision');
   expect(await paste(set, status)).toContain('No problems found.');
 });
