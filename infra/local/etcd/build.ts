@@ -54,11 +54,9 @@ interface Toolchain {
  * accept.
  */
 function toolchainOf(program: Program, version: string): Toolchain {
-  const server = program === 'etcd';
-  const below = server ? '' : '/etcdctl';
-  if (compareVersions(version, '3.4.0') < 0) return { go: 'go1.20.14', module: `github.com/coreos/etcd${below}` };
-  if (compareVersions(version, '3.5.0') < 0) return { go: 'go1.20.14', module: `go.etcd.io/etcd${below}` };
-  return { go: 'go1.26.8', module: `go.etcd.io/etcd/${server ? 'server' : program}/v3` };
+  if (compareVersions(version, '3.4.0') < 0) return { go: 'go1.20.14', module: 'github.com/coreos/etcd' };
+  if (compareVersions(version, '3.5.0') < 0) return { go: 'go1.20.14', module: 'go.etcd.io/etcd' };
+  return { go: 'go1.26.8', module: `go.etcd.io/etcd/${program === 'etcd' ? 'server' : program}/v3` };
 }
 
 /** Returns the environment of a build. Builds with the same one share their compiled packages. */
