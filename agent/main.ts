@@ -5,6 +5,7 @@
 import { parseArgs } from 'node:util';
 import { describePause, parseMinutes, pauseMinutes } from '#model/record/pause.ts';
 import { describeError } from './host/errors.ts';
+import { preventExitDeadlock } from './host/exitDeadlock.ts';
 import { agentEnvironment, layoutBelow } from './host/layout.ts';
 import { sendToAgent } from './host/socket.ts';
 import { type CommandReply, type Commands, type Description, encodeCommand } from './protocol.ts';
@@ -157,6 +158,7 @@ function never(): Promise<never> {
   return new Promise(() => {});
 }
 
+preventExitDeadlock();
 main(process.argv.slice(2)).then(
   (code) => {
     process.exitCode = code;

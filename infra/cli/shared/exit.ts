@@ -1,5 +1,6 @@
 /** Sets the exit code of a command: its result, 2 for invalid options, or 1 after a failure. */
 import { Fault } from '#model/reports/faults.ts';
+import { preventExitDeadlock } from '../../../agent/host/exitDeadlock.ts';
 
 const exitCodeOf = (error: Error) => (error instanceof Fault && error.name === 'InvalidInput' ? 2 : 1);
 
@@ -21,6 +22,7 @@ export function errorText({ message }: Error): string {
 
 /** Sets the exit code instead of exiting, so that all output reaches a pipe. */
 export function exitAfter(command: Promise<number>): void {
+  preventExitDeadlock();
   command.then(
     (exitCode) => {
       process.exitCode = exitCode;
@@ -34,6 +36,7 @@ export function exitAfter(command: Promise<number>): void {
 
 /** Ends the process of a command that leaves servers and timers behind. */
 export function exitAtOnceAfter(command: Promise<number>): void {
+  preventExitDeadlock();
   command.then(process.exit, (error: Error) => {
     process.stderr.write(`${error instanceof Fault ? error.message : (error.stack ?? error)}\n`);
     process.exit(exitCodeOf(error));

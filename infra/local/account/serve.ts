@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { preventExitDeadlock } from '../../../agent/host/exitDeadlock.ts';
 import { upgrade } from '../../cli/selftest/plan.ts';
 import { openLocalAws } from '../aws/localAws.ts';
 import { releaseArchive } from '../etcd/archive.ts';
@@ -29,4 +30,5 @@ try {
 } finally {
   rmSync(folder, { recursive: true, force: true });
 }
+preventExitDeadlock();
 process.exit();

@@ -1,4 +1,5 @@
 /** The process that runs the proxies. It receives its configuration over IPC and exits with its parent. */
+import { preventExitDeadlock } from '../../../agent/host/exitDeadlock.ts';
 import { createClientFinder } from './clientFinder.ts';
 import type { FromProxies, ProxyConfiguration, ToProxies } from './configuration.ts';
 import { type Front, openFront } from './front.ts';
@@ -11,6 +12,7 @@ let applying: Promise<void> = Promise.resolve();
 
 // Ctrl-C signals every process of the terminal. The proxies are needed until the local AWS has closed.
 for (const signal of ['SIGINT', 'SIGHUP'] as const) process.on(signal, () => {});
+preventExitDeadlock();
 process.once('disconnect', () => process.exit(0));
 process.on('message', (message: ToProxies) => {
   applying = applying
