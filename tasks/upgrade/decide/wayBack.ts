@@ -77,7 +77,7 @@ export function chooseWayBack(record: UpgradeRecord, reports: readonly MemberRep
   if (!back && servesAlone && record.strategy === 'replace' && canReturn(current))
     return goBack(`return to etcd ${from} on a new instance`, { to: from, strategy: 'replace' });
   const replaced = listInstancesToReplace(current, reports);
-  const how = replaced.length === 0 ? '' : ` by replacing the instances with ${to}`;
+  const how = replaced.length === 0 ? '' : ` by replacing the instances that run ${to}`;
   const way = goBack(`roll back to etcd ${from}${how}`, { action: 'rollBack' });
   const down = reports.filter(({ description }) => description?.phase === 'crashLooping').map((one) => one.instanceId);
   if (down.length < 2 || listMembersToRevive(current, reports).length > 0) return way;
