@@ -1,10 +1,9 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
+import { anchorsIn, textOf } from './pages.ts';
 import { filesOf, runsForEachChange } from './suites.ts';
 
 const files = filesOf('whole');
-const page = readFileSync(join(import.meta.dirname, '../docs/internals/evidence.md'), 'utf8');
+const page = textOf('docs/internals/evidence.md');
 
 /** Returns the cells of each row in the table below a heading. */
 function readTable(heading: string): string[][] {
@@ -23,6 +22,15 @@ test.each(readTable('Guarantees'))('.ci/run has a test of %s', (_, cell) => {
   const named = listNamedFiles(cell);
   expect(named).not.toEqual([]);
   expect(named.filter((file) => !runsForEachChange(file))).toEqual([]);
+});
+
+test('each section of the guarantees has a row', () => {
+  const sections = (textOf('docs/guarantees.md').match(/^## .*/gm) ?? []).flatMap(anchorsIn);
+  expect(sections).not.toEqual([]);
+  const promises = readTable('Guarantees')
+    .map(([promise]) => promise)
+    .join();
+  expect(sections.filter((anchor) => !promises.includes(`guarantees.md#${anchor})`))).toEqual([]);
 });
 
 test.each(['Security', 'Other statements'])('the table "%s" says when each of its files runs', (heading) => {

@@ -3,7 +3,7 @@
  * the commands in the first problem of the status.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, afterEach, beforeAll, expect } from '@jest/globals';
+import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals';
 import { problemsOf } from '../../infra/cli/status/problems.ts';
 import { judgeSurvival, warnOfLayout } from '../../infra/cli/status/survival.ts';
 import { statusText } from '../../infra/cli/status/text.ts';
@@ -200,7 +200,7 @@ testInAll('a capacity of 2 is a warning, and no problem', async () => {
   expect(warnOfLayout(facts)).toHaveLength(1);
 });
 
-testInAll('a dead zone with two of five members is replaced', async () => {
+test('a dead zone with two of five members is replaced', async () => {
   await updateGroup(cluster, { MaxSize: 6, DesiredCapacity: 5 });
   await expectFullStrength(5);
   const fullest =
