@@ -1,6 +1,6 @@
 /** Files of `etcdctl snapshot save` into a cluster and out of its archive, with real etcd and etcdutl. */
 import { execFileSync } from 'node:child_process';
-import { createWriteStream, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { createWriteStream, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
@@ -13,7 +13,7 @@ import { readEtcdVersion } from '../../../agent/clients/etcd/etcdClient.ts';
 import { exchange } from '../../../agent/clients/http.ts';
 import { hashFileContent } from '../../../agent/host/checksums.ts';
 import { restoreStored } from '../../../agent/restore/storedData.ts';
-import { resolveEtcd, resolveEtcdctl, resolveEtcdutl } from '../../../infra/local/etcd/resolve.ts';
+import { resolveEtcdctl, resolveEtcdutl } from '../../../infra/local/etcd/resolve.ts';
 import { openObject } from '../../../tasks/aws/objects.ts';
 import { handler } from '../../../tasks/recovery/index.ts';
 import { importSnapshot } from '../../../tasks/recovery/restoring/importSnapshot.ts';
@@ -25,6 +25,7 @@ import { isAll, testInAll } from '../../inAll.ts';
 import { onTestFinished } from '../../jest/lifecycle.ts';
 import { ownAddress } from '../../loopback.ts';
 import { backup, bucket, put, useLocalArchive } from './localArchive.ts';
+import { linkRelease } from './snapshotSource.ts';
 
 const usual = latestPatch('3.5');
 
@@ -34,13 +35,8 @@ const asRoot = '--user=root:secret';
 let etcdctl: (...args: string[]) => string;
 
 beforeAll(async () => {
-  for (const version of ['2.3.8', '3.4.15', usual, newest]) {
-    const folder = join(tasksFolder, 'etcd-releases', version);
-    rmSync(folder, { recursive: true, force: true });
-    mkdirSync(folder, { recursive: true });
-    symlinkSync(await resolveEtcd(version), join(folder, 'etcd'));
-    if (version > '3.5') symlinkSync(await resolveEtcdutl(version), join(folder, 'etcdutl'));
-  }
+  for (const version of ['2.3.8', '3.4.15', usual, newest])
+    await linkRelease(join(tasksFolder, 'etcd-releases'), version);
   const program = await resolveEtcdctl();
   etcdctl = (...args) =>
     execFileSync(program, [`--endpoints=${address}:2379`, ...args], { encoding: 'utf8', stdio: 'pipe' }).trim();
