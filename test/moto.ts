@@ -6,9 +6,25 @@ export interface MotoOptions {
   readonly taskPort?: number;
 }
 
+/**
+ * moto serves each request in a thread, and takes no lock between a write's condition and the write
+ * (moto/dynamodb/models/table.py, `put_item`). DynamoDB does both atomically. Port 0 selects a free port.
+ */
+const program = `
+from threading import RLock
+from moto.dynamodb.responses import DynamoHandler
+from moto.server import main
+
+lock, call_action = RLock(), DynamoHandler.call_action
+def call_action_alone(handler):
+    with lock:
+        return call_action(handler)
+DynamoHandler.call_action = call_action_alone
+
+main(['-H', '127.0.0.1', '-p', '0'])
+`;
+
 export async function startMoto({ taskPort }: MotoOptions = {}): Promise<PythonServer> {
-  // Port 0 selects a free port.
-  const program = "from moto.server import main\nmain(['-H', '127.0.0.1', '-p', '0'])";
   const moto = await startPythonServer('moto', program, taskPort === undefined ? {} : { MOTO_PORT: String(taskPort) });
   await executeStateMachines(moto.endpoint);
   return moto;
