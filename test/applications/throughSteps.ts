@@ -11,7 +11,7 @@ import { createdCluster, type TestCluster } from '../cluster/support/cluster.ts'
 import { whyNoDiscovery } from '../cluster/support/etcdDiscovery.ts';
 import { settled } from '../cluster/support/group.ts';
 import { expectSoft } from '../jest/expectations.ts';
-import { startApplication } from './application.ts';
+import { type Program, startApplication } from './application.ts';
 import { etcdctl } from './etcdctl.ts';
 import { goClient } from './goClient.ts';
 import { kubernetes } from './kubernetes.ts';
@@ -32,8 +32,7 @@ function selected<T extends { readonly name: string }>(variable: string, all: re
   });
 }
 
-const programs = selected('APPLICATIONS', [kubernetes, patroni(), vault, goClient, etcdctl]);
-const names = programs.map(({ name }) => name);
+const selectedPrograms = selected('APPLICATIONS', [kubernetes, patroni(), vault, goClient, etcdctl]);
 
 /** For failures that follow the end of an operation, such as those of a new connection. */
 const afterwardsMs = 3_000;
@@ -42,6 +41,8 @@ interface Course {
   /** Also names the folder of the logs. */
   readonly name: string;
   readonly includes: (step: Step) => boolean;
+  /** Names of applications. Default: all. */
+  readonly applications?: readonly string[];
   /** The release with which the cluster is created. */
   readonly etcd: string;
   /** Whether proxies stand in front of the members, so that a step can cut their links. */
@@ -53,10 +54,22 @@ interface Course {
 /** Registers a test for each step of the course, and one for each application that it has lost nothing. */
 export function testApplications(course: Course): void {
   const chosen = selected('STEPS', steps).filter(course.includes);
-  (chosen.length > 0 ? describe : describe.skip)(course.name, () => registerTests(course, chosen));
+  const programs = selectedPrograms.filter(({ name }) => course.applications?.includes(name) ?? true);
+  // The variables can select nothing of this course.
+  if (chosen.length === 0 || programs.length === 0) test.skip(course.name, () => undefined);
+  else describe(course.name, () => registerTests(course, chosen, programs));
 }
 
-function registerTests({ name: courseName, etcd, links, prepare }: Course, chosen: readonly Step[]): void {
+/** The applications through the planned operations, in which a write may fail only while the leadership moves. */
+export function testPlannedOperations(name: string, applications: readonly string[]): void {
+  // Without proxies: on a full CPU, they delay the GOAWAYs of a stopping member, each by its own time. A refused write is
+  // then repeated on another connection that is about to end, and fails (docs/clients.md, "Limits").
+  testApplications({ name, applications, includes: (step) => step.planned, etcd: releases.from, links: false });
+}
+
+function registerTests(course: Course, chosen: readonly Step[], programs: readonly Program[]): void {
+  const { name: courseName, etcd, links, prepare } = course;
+  const names = programs.map(({ name }) => name);
   const output = join(import.meta.dirname, '../../test-output/applications', courseName);
   const rows: Row[] = [];
   const loads: Load[] = [];
