@@ -26,6 +26,7 @@ let cluster: TestCluster;
 let scene: Scene;
 let client: Client;
 
+// biome-ignore lint/suspicious/noExportsInTest: inSimulation.ts calls it
 export function useSimulation(given: Simulation): void {
   simulation = given;
 }
