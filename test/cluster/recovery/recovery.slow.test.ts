@@ -322,6 +322,12 @@ testInAll('after a total loss, users log in with their passwords', async () => {
 testInAll('the archive is restored if etcd cannot load the data of the last member', async () => {
   await writeAll(cluster, 'damaged', 20);
   await archived(cluster);
+  // `archived` writes markers. If only the damaged member had the last one, the recovery would rightly halt.
+  const writtenAt = new Date().toISOString();
+  await eventually('the last marker in the archive', async () => {
+    const { at = '', quietUntil = at } = (await itemOf(cluster, 'archive')) ?? {};
+    return quietUntil > writtenAt;
+  });
   const [member] = (await cluster.members()) as [Member];
   await loseQuorum(cluster, member);
   const kept = member.instanceId;
