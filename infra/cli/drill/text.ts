@@ -100,6 +100,11 @@ function secondsText(seconds: number): string {
   return seconds < 180 ? `${seconds} s` : durationText(seconds * 1_000).replace(/ 0 s$/, '');
 }
 
+/** The tasks do not know the setting `cloudWatch`, so the text names the condition. */
 function alarmsText(alarms: readonly string[]): string {
-  return `Alarms to expect: ${alarms.length === 0 ? 'none' : `${alarms.join(', ')}. They end by themselves after the repair`}.`;
+  if (alarms.length === 0) return 'Alarms to expect: none.';
+  return (
+    `Alarms to expect: ${alarms.join(', ')}. They end by themselves after the repair. ` +
+    'With "cloudWatch": "minimal", a cluster lacks most alarms.'
+  );
 }
