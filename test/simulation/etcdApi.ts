@@ -75,7 +75,9 @@ export function createEtcdApi({ etcd }: EtcdWorld, requests: EtcdRequests, store
     },
     '/cluster/member/remove': onMember('remove'),
     '/cluster/member/promote': onMember('promote'),
-    '/maintenance/status': async ({ node, version, firstIndex, last }) => {
+    '/maintenance/status': async (disk) => {
+      await requests.awaitStart(disk.node);
+      const { node, version, firstIndex, last } = disk;
       const index = String(firstIndex + last);
       const leader = requests.leaderOf(node);
       return {
