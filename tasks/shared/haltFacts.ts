@@ -25,7 +25,7 @@ import { readHaltedOperation } from './haltedOperation.ts';
 import { readLockFacts } from './lockHolder.ts';
 import { describeMembers } from './queryAgents.ts';
 import { readAlarmStates } from './readAlarmStates.ts';
-import { readSilence } from './silence.ts';
+import { mayServeUnseen, readSilence } from './silence.ts';
 import type { Explanation } from './tasks.ts';
 
 /** A silent agent or service can be the reason for a halt, which must still be explained in time. */
@@ -60,7 +60,7 @@ export async function readHaltFacts(lock: LockRecord, execution: string): Promis
 }
 
 /** A silent region does not delay the queries in the others. */
-async function readMembers(execution: string): Promise<Pick<HaltFacts, 'reports' | 'silence'>> {
+async function readMembers(execution: string): Promise<Pick<HaltFacts, 'reports' | 'silence' | 'mayServeUnseen'>> {
   const regions = await readActiveRegions();
   const describeAll = (ids: readonly string[]) => Promise.all(ids.map((id) => describeInTime(id, execution)));
   const answers = await Promise.all(
@@ -71,10 +71,11 @@ async function readMembers(execution: string): Promise<Pick<HaltFacts, 'reports'
   );
   const reports = answers.flatMap((inRegion) => inRegion?.reports ?? []);
   const silent = regions.filter((_, index) => answers[index] === null);
-  if (silent.length === 0) return { reports };
+  const members = { reports, mayServeUnseen: regions.length > 1 && (await mayServeUnseen(silent, reports)) };
+  if (silent.length === 0) return members;
   const leaving = await describeAll(listLeavingIds(answers.flatMap((inRegion) => inRegion?.group ?? [])));
   return {
-    reports,
+    ...members,
     silence: await readSilence(silent, [...reports, ...leaving.filter(({ description }) => description !== null)]),
   };
 }

@@ -46,6 +46,22 @@ export async function mayRegionsBeQuorum(
   return silent.reduce((sum, { members }) => sum + members, 0) >= quorum(settings.members);
 }
 
+/**
+ * Returns whether no member is seen to serve, but the voters that did not answer could be a quorum.
+ * @param silentRegions whose instances have no report
+ */
+export async function mayServeUnseen(
+  silentRegions: readonly string[],
+  reports: readonly MemberReport[],
+): Promise<boolean> {
+  if (reports.some(({ description }) => description?.answersReads)) return false;
+  const known = (await Promise.all(reports.map(readMemberList))).filter(({ length }) => length > 0);
+  const lists = known.length > 0 ? known : [toMemberList(reports.map(({ instanceId }) => instanceId))];
+  const withoutAnswer = reports.filter(({ description }) => description === null).map(({ instanceId }) => instanceId);
+  const names = [...new Set(lists.flat().map(({ name }) => name))];
+  return maySilentBeQuorum(lists, [...withoutAnswer, ...(await selectMembersIn(silentRegions, names))]);
+}
+
 const toMemberList = (names: readonly string[] = []): MemberList => names.map((name) => ({ name }));
 
 /** An etcd that has restarted without a quorum answers nothing, but its agent remembers the voters. */

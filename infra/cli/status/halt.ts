@@ -110,19 +110,18 @@ function listOtherWays(facts: StatusFacts): readonly WayOut[] {
   if (lock?.holder === undefined || !holderEnded) return listWaysOfRegions(facts);
   const reports = listReports(facts);
   const firing = upgradeAlarms?.firing ?? [];
-  const ways = listWaysOut({
+  return listWaysOut({
     lock,
     upgrade,
     regionChange,
     reports,
     silence: facts.silence,
+    mayServeUnseen: mayServeUnseen(facts),
     firing,
     adoption,
     trustedGenerations,
     ...halted,
   });
-  const isAdvisable = ({ kind }: WayOut): boolean => kind !== 'recover' || !mayServeUnseen(facts);
-  return ways.filter(isAdvisable);
 }
 
 /** An execution that has paused has succeeded, and cannot be redriven. */

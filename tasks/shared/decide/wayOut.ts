@@ -43,6 +43,8 @@ export interface HaltFacts extends HaltedOperation {
   readonly firing: readonly string[];
   /** Absent: all regions answer. */
   readonly silence?: Silence | undefined;
+  /** Whether a cluster in several regions may serve behind a cut link, with voters whose agents did not answer. */
+  readonly mayServeUnseen?: boolean;
   /** Absent: there is no adoption. */
   readonly adoption?: AdoptionPhase | 'none' | undefined;
   /** Of the certificate authorities. Absent if they were not read. */

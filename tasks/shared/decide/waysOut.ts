@@ -35,7 +35,12 @@ const waysByMachine: Readonly<Record<string, ListWays>> = {
 
 /** Returns at least one way, the best first. */
 export function listWaysOut(facts: HaltFacts): readonly WayOut[] {
-  if (facts.silence !== undefined) return listWaysWithoutRegion(facts, facts.silence);
+  const ways = facts.silence === undefined ? listWaysOfHolder(facts) : listWaysWithoutRegion(facts, facts.silence);
+  // A recovery cannot stop the voters that it does not reach, and would leave two clusters.
+  return facts.mayServeUnseen ? ways.filter(({ kind }) => kind !== 'recover') : ways;
+}
+
+function listWaysOfHolder(facts: HaltFacts): readonly WayOut[] {
   const { purpose = '' } = facts.lock;
   // A recovery stops the members itself.
   if (purpose !== 'RecoverCluster' && hasLostQuorum(facts)) return [...listRevivingWays(facts), recovery];
@@ -56,8 +61,9 @@ function listWaysWithoutRegion(facts: HaltFacts, silence: Silence): readonly Way
     });
   const [way] = listWaysOfSilence(silence);
   // A recovery takes the lock over.
-  if (way?.kind === 'recover') return [way];
-  const goal = way ? `release the lock, so that you can give up ${giveUpRegion}` : 'release the lock';
+  if (way?.kind === 'recover' && !facts.mayServeUnseen) return [way];
+  const goal =
+    way?.kind === 'abandon' ? `release the lock, so that you can give up ${giveUpRegion}` : 'release the lock';
   const hasAbandonment = purpose in waysByMachine && purpose !== 'RotateInstances';
   const ending = hasAbandonment ? { ...buildAbandonment(purpose as HaltingMachine), goal } : buildUnlock(goal);
   return [
@@ -74,6 +80,7 @@ const recovery: WayOut = {
 
 /** An election is no lost quorum, and nothing is known if no agent answers. */
 function hasLostQuorum(facts: HaltFacts): boolean {
+  if (facts.mayServeUnseen) return false;
   // Before the instances join, and in a rollback, the quorum is that of the old cluster.
   if (blocksJoining(selectAdoption(facts))) return false;
   const {

@@ -189,6 +189,17 @@ test.each([
   expect(listWaysOut({ ...facts, regionChange }).map(({ input }) => input.action)).toEqual(actions);
 });
 
+test.each(['RollingUpgrade', 'RotateInstances', 'MultiregionMigration'])(
+  'a halt of %s offers no recovery while voters in other regions may serve unseen',
+  (purpose) => {
+    const facts = halt(minor, 'oss', { lock: { purpose } });
+    const listKinds = (more: object) => listWaysOut({ ...facts, ...more }).map(({ kind }) => kind);
+    expect(listKinds({})).toContain('recover');
+    expect(listKinds({ mayServeUnseen: true })).not.toContain('recover');
+    expect(listKinds({ mayServeUnseen: true })).toContain('abandon');
+  },
+);
+
 test('the plan of a rollback from 3.0 does not take a silent member for an old one', () => {
   const { surveys, lock, upgrade } = halt(toThree, 'soo');
   const request = upgradeInput.read({ action: 'rollBack' });
