@@ -1,5 +1,5 @@
 /** Numbers of members in the regions, and the moves from one layout to another. Pure. */
-import { judgeRegionLosses } from '#model/rules/layout.ts';
+import { judgeLayout, judgeRegionLosses, spreadEvenly } from '#model/rules/layout.ts';
 import { quorum } from '#model/rules/membership.ts';
 import type { GroupState } from '../../shared/decide/group.ts';
 import type { Layout, RegionChangePlan, RegionMembers } from '../tasks.ts';
@@ -63,7 +63,7 @@ export function listSurvivals(counts: MemberCounts): readonly boolean[] {
 
 /** Returns how many members may fail without losing the quorum. */
 export function countToleratedFailures(counts: MemberCounts): number {
-  return sumMembers(counts) - quorum(sumMembers(counts));
+  return judgeLayout(spreadEvenly(sumMembers(counts))).spareVoters;
 }
 
 export function hasQuorumAtHome(counts: MemberCounts): boolean {
@@ -81,8 +81,10 @@ export function whyTooMany(counts: MemberCounts): string | null {
  * that starts with the field's name.
  */
 export function whyLayoutIsRefused(counts: MemberCounts): string | null {
+  const tooMany = whyTooMany(counts);
+  if (tooMany !== null) return tooMany;
   const critical = listSurvivals(counts).indexOf(false, 1);
-  if (whyTooMany(counts) !== null || critical === -1) return whyTooMany(counts);
+  if (critical === -1) return null;
   const members = sumMembers(counts);
   if (countUsed(counts) <= 2)
     return `would take the quorum from the home region: it would have ${counts[0]} of ${members} members, but the quorum is ${quorum(members)}, so the loss of the other region would stop all writes; allowed: fewer than in the home region`;
