@@ -1,6 +1,7 @@
 /** Reads the outputs of a cluster's stack, and configures the AWS SDK for it. */
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { isSilence } from '../../../tasks/aws/passingErrors.ts';
 import { readSmallFile } from '../../package/smallFile.ts';
 import { type Account, type ClusterLocation, commandFor } from './clusterLocation.ts';
 import { say } from './invocation.ts';
@@ -70,13 +71,18 @@ export function output(outputs: Outputs, name: string): string {
   throw new Error(`the stack is in the state ${status}, and does not report its output ${name}: ${advice}`);
 }
 
-/** Returns a clearer error if a permission is missing, or if a local cluster was stopped. */
+/** Returns a clearer error if a permission is missing, or if a local cluster was stopped or has lost its home region. */
 export function explained(error: Error, location: ClusterLocation): Error {
   if (/^AccessDenied/.test(error.name))
     return new Error(`${error.message}\n'${commandLine('help')} policy' names the policy that this command needs`);
-  if (!('data' in location) || (error as NodeJS.ErrnoException).code !== 'ECONNREFUSED') return error;
+  if (!('data' in location)) return error;
+  if ((error as NodeJS.ErrnoException).code === 'ECONNREFUSED')
+    return new Error(
+      `the local cluster in ${resolve(location.data)} does not answer; check that npm start is still running, or start it again with '${commandFor(location, 'start')}'`,
+    );
+  if (!isSilence(error)) return error;
   return new Error(
-    `the local cluster in ${resolve(location.data)} does not answer; check that npm start is still running, or start it again with '${commandFor(location, 'start')}'`,
+    `the local AWS does not answer: ${error.message}. If you took the home region away, the page still shows the members, and has the button Bring back`,
   );
 }
 

@@ -1,7 +1,11 @@
 /** Options of `npm run status`, which are checked before any request. */
-import { spawnSync } from 'node:child_process';
+import { execFile, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { clusterOptions, defaultDataFolder, locationOf } from '../../../../infra/cli/shared/clusterLocation.ts';
 import { valuesOf } from '../../../../infra/cli/shared/options.ts';
@@ -67,18 +71,33 @@ describe('the command', () => {
     expect([status, stderr]).toEqual([2, expect.stringMatching(/--data: .*endpoints\.json cannot be read/)]);
   });
 
-  test('exits with 1 if the local AWS is not running', () => {
+  function writeEndpoints(awsEndpoint: string): void {
     const outputs = Object.fromEntries(
       ['ClusterName', 'TableName', 'GroupName', 'DocumentName'].map((name) => [name, 'x']),
     );
-    // Nothing listens on port 9 of this address.
     const endpoints = {
-      awsEndpoint: 'http://127.98.98.98:9',
+      awsEndpoint,
       region: 'eu-west-1',
       credentials: { accessKeyId: 'a', secretAccessKey: 'b' },
       outputs,
     };
     writeFileSync(join(folder, 'endpoints.json'), JSON.stringify(endpoints));
+  }
+
+  test('names the way back if the home region of the local AWS is away', async () => {
+    const server = createServer((request) => request.socket.destroy()).listen(0, '127.0.0.1');
+    await once(server, 'listening');
+    writeEndpoints(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
+    const running = promisify(execFile)(process.execPath, ['infra/cli/main.ts', 'status', '--data', folder]);
+    await expect(running.finally(() => server.close())).rejects.toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('Bring back'),
+    });
+  });
+
+  test('exits with 1 if the local AWS is not running', () => {
+    // Nothing listens on port 9 of this address.
+    writeEndpoints('http://127.98.98.98:9');
     const { status, stderr } = run('--data', folder);
     expect([status, stderr]).toEqual([1, expect.stringContaining('check that npm start is still running')]);
   });
