@@ -73,7 +73,8 @@ test('the second region replaces a member that it loses while the third one is m
 });
 
 test('a resumed change ends with 1 + 1 + 1, and with the timing for the link between the far regions', async () => {
-  await setRoundTrip(cluster.localAws, 150, [second, third]);
+  // A simulated TLS handshake takes one trip instead of four, so the agents measure a quarter of this.
+  await setRoundTrip(cluster.localAws, 320, [second, third]);
   await stopRegionChangeAt(cluster, adding(third, 1, 1), stateNames.setTimingForTwo);
   const { timing, summary } = await change({ action: 'resume' });
   await expectPlaced(cluster, [1, 1, 1]);
