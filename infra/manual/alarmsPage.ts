@@ -27,7 +27,7 @@ const groups = [
   },
   {
     title: 'Unless `cloudWatch` is `minimal`',
-    text: 'The numbers are those of three members. `QuorumAtRisk` needs at least three. The alarms of MultiregionMigration and AdoptCluster exist only with `regions` and `adopt`. A second region has an `InstancesMissing` of its own. An operation that refuses its request raises no alarm.',
+    text: 'The numbers are those of three members. `QuorumAtRisk` needs at least three. The alarms of MultiregionMigration and AdoptCluster exist only with `regions` and `adopt`. Each far region has an `InstancesMissing` of its own. An operation that refuses its request raises no alarm.',
     settings: {},
   },
   {

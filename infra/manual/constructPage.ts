@@ -34,7 +34,7 @@ ${withTypes.join('\n')}
 
 These take tokens: ${others.join(', ')}. \`hostedZone\` also takes an \`IHostedZone\`, and \`image\` an \`IMachineImage\`.
 
-\`cdk synth\` cannot check the value of a token. It refuses tokens in other settings, and in those that the stacks of two regions share. The cluster's stack depends on each stack that it refers to, so these cannot use \`loadBalancerDnsName\`.
+\`cdk synth\` cannot check the value of a token. It refuses tokens in other settings, and in those that the stacks of several regions share. The cluster's stack depends on each stack that it refers to, so these cannot use \`loadBalancerDnsName\`.
 
 ### Attributes and methods
 

@@ -56,7 +56,7 @@ export interface Items {
   dormant: DormantRecord;
   /** Whether the stack was deleted. Written by the deletion, and by ClusterBootstrap when the cluster returns. */
   deletion: DeletionRecord;
-  /** The heartbeat interval and election timeout for two regions. Written by ClusterBootstrap and MultiregionMigration. */
+  /** The heartbeat interval and election timeout for far regions. Written by ClusterBootstrap and MultiregionMigration. */
   timing: TimingRecord;
   /** An entry of the audit trail. An id follows the time. Written by agents, tasks and the signer. */
   [time: `audit#${string}`]: AuditRecord;

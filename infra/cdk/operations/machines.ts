@@ -157,7 +157,7 @@ export function createMachines(
     create(functions.regions, {
       name: 'MultiregionMigration',
       definition: (machine) => multiregionMigration(machine, settings),
-      comment: 'Moves members to a second region, or back, one by one',
+      comment: 'Moves members to another region, or back, one by one',
       timeoutSeconds: longestRegionChangeSeconds(settings),
     });
   const adoption = {
