@@ -157,6 +157,11 @@ test('the steps of the page move all writes to a clone, without the home region'
   const [deploy, status = ''] = findStep('Deploy the clone, and repeat');
   expect(deploy).toBe('npx cdk deploy --all');
   await bootstrapClone(cluster, cloneRegion, { ...settings, members: 1, ...ofClone });
+  const [listUsers] = findStep('cannot verify the passwords');
+  const acceptance = await eventually('a list of users', async () =>
+    /npx .* --accept \d+/.exec(await run(`${listUsers} || true`))?.at(0),
+  );
+  await run(acceptance);
   await eventually('a healthy clone', () => run(status), 180_000);
   const newClient = await issueCertificate(cloneRegion);
   async function expectWritesBehindEndpoints(): Promise<void> {
