@@ -13,6 +13,7 @@ import {
   lastOfFormatTwo,
   lastOfOneZero,
   lastWithStoredAdvice,
+  lastWithTwoRegions,
 } from '../support/olderSources.ts';
 
 const options = { members: 1, etcd, tls: true };
@@ -42,6 +43,7 @@ test.each([
   lastOfFormatFour,
   lastOfFormatFive,
   lastWithStoredAdvice,
+  lastWithTwoRegions,
 ])('the archive of %s is restored', async (commit) => {
   const cluster = await createdCluster(optionsOf(commit));
   const to = await writeAfterBackup(cluster);
@@ -49,13 +51,16 @@ test.each([
   await expectRestored(cluster, to);
 });
 
-test.each([lastOfFormatFour, lastOfFormatFive, lastWithStoredAdvice])("%s restores today's archive", async (commit) => {
-  const earlier = optionsOf(commit);
-  const cluster = await createdCluster(options);
-  const to = await writeAfterBackup(cluster);
-  await deployCluster(cluster.localAws, await prepareTestCluster(earlier));
-  await expectRestored(cluster, to);
-});
+test.each([lastOfFormatFour, lastOfFormatFive, lastWithStoredAdvice, lastWithTwoRegions])(
+  "%s restores today's archive",
+  async (commit) => {
+    const earlier = optionsOf(commit);
+    const cluster = await createdCluster(options);
+    const to = await writeAfterBackup(cluster);
+    await deployCluster(cluster.localAws, await prepareTestCluster(earlier));
+    await expectRestored(cluster, to);
+  },
+);
 
 test(`${lastOfFormatThree} restores today's archive, and ignores a mark of doubt`, async () => {
   const earlier = optionsOf(lastOfFormatThree);

@@ -10,7 +10,7 @@ import type { Endpoints } from '../../../infra/local/start/endpoints.ts';
 import { eventually } from '../support/cluster.ts';
 import { kill } from '../support/commands.ts';
 import { dataFolder, interrupt } from '../support/npmStart.ts';
-import { lastOfOneZero, lastOfZeroOne } from '../support/olderSources.ts';
+import { lastOfOneZero, lastOfZeroOne, lastWithTwoRegions } from '../support/olderSources.ts';
 import { running, startOf } from './olderStart.ts';
 
 async function operate({ awsEndpoint, region, credentials, outputs }: Endpoints, machine: string, input: object) {
@@ -35,6 +35,7 @@ function compactionFlags(folder: string): readonly string[] {
 test.each([
   ['0.1', lastOfZeroOne],
   ['1.0', lastOfOneZero],
+  ['1.3', lastWithTwoRegions],
 ])('a stopped cluster of %s keeps its keys and its authority, and is upgraded and rotated', async (_, commit) => {
   const [folder, etcd] = [dataFolder(), '3.5.31'];
   const old = await running(commit, folder, '--members', '1', '--etcd', etcd);

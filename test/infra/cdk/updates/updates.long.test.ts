@@ -16,6 +16,7 @@ import {
   lastOfFormatFive,
   lastOfOneZero,
   lastWithStoredAdvice,
+  lastWithTwoRegions,
   sourcesOf,
   synthesizeSources,
 } from '../../../cluster/support/olderSources.ts';
@@ -183,6 +184,7 @@ describe.each([
   ['1.0', lastOfOneZero],
   ['1.1', lastOfFormatFive],
   ['1.2', lastWithStoredAdvice],
+  ['1.3', lastWithTwoRegions],
 ])('the update from %s', (_release, commit) => {
   const { maintenanceWindow: _, ...unusualOfOneZero } = unusual;
   test.each<[string, object, string]>([
@@ -200,9 +202,8 @@ describe.each([
     });
     const losses = listLosses(from, to);
     // The diff from 1.0 also lists a role, its policy, and the dashboard, whose name is now a reference.
-    expect(commit === lastWithStoredAdvice ? losses : losses.filter(({ type }) => type.includes('::EC2::'))).toEqual(
-      [],
-    );
+    const isRecent = [lastWithStoredAdvice, lastWithTwoRegions].includes(commit);
+    expect(isRecent ? losses : losses.filter(({ type }) => type.includes('::EC2::'))).toEqual([]);
   });
 
   test('refuses another stage, unless that keeps the rules', async () => {
