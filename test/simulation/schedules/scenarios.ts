@@ -139,9 +139,14 @@ const operations = {
     isPlanned: true,
     // The rotation waits for a dismissed client too, but locks it out without an alarm.
     story: ({ scene }) => addDismissedClient(scene.cluster),
-    reached: (members, _, deployed) =>
-      members
-        .flatMap(({ instanceId }) => pemsIn(agentIdentity(deployed, instanceId).authorities))
+    reached: (members, _, { localAws }) =>
+      localAws
+        .regions()
+        .flatMap(({ context }) =>
+          members
+            .filter(({ zone }) => zone.startsWith(context.region))
+            .flatMap(({ instanceId }) => pemsIn(agentIdentity(context, instanceId).authorities)),
+        )
         .every(({ subject }) => subject === authorityName(2)),
   },
   'MultiregionMigration/spread': {
@@ -204,7 +209,7 @@ const operations = {
     detours: [refused],
     calls: 60,
     async story({ scene }) {
-      publishImage(scene.cluster.localAws);
+      for (const region of scene.cluster.localAws.regions()) publishImage(region);
       await foundLongAgo(scene.cluster, latestPatch('3.5'));
     },
     reached: (members, first) =>
