@@ -25,6 +25,7 @@ import {
 } from './decide/deploymentPreflight.ts';
 import { parseFarProperties } from './decide/farPreflights.ts';
 import { readGroupInUse } from './operationConflicts.ts';
+import { whyNewHomeIsRefused } from './regionRefusals.ts';
 import type { CustomResourceEvent, Outcome } from './respond.ts';
 import { membersOfOneZero, type Refusals, refusalsOfUpdate } from './updateRefusals.ts';
 
@@ -44,6 +45,9 @@ export async function handler(event: CustomResourceEvent): Promise<Outcome> {
   const isNew = status === 'CREATE_IN_PROGRESS';
   if (RequestType === 'Create' && !isNew) await refuseOldStack();
   const [, , , region = '', account = ''] = StackId.split(':');
+  // The other refusals would advise how to create a second cluster.
+  const ofHome = isNew ? await whyNewHomeIsRefused(region, event.ResourceProperties) : null;
+  if (ofHome !== null) throw new Error(ofHome);
   const before = choiceFrom(PhysicalResourceId);
   const facts = await readFacts({ region, account }, event.ResourceProperties, before, isNew);
   if (before !== null && status.includes('ROLLBACK')) {

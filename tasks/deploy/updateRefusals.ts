@@ -8,7 +8,6 @@ import { getParameter } from '../aws/parameters.ts';
 import { findSettings, readAdoption, readBackup, readBootstrap, readSettings, readTransport } from '../aws/record.ts';
 import { listPortsOfRules } from '../aws/securityGroups.ts';
 import { readResourceIds, rollsBack } from '../aws/stacks.ts';
-import { parseListedRegions } from '../shared/decide/regionStacks.ts';
 import { type AddressProperties, listAddressRefusals } from './decide/addressChange.ts';
 import { adoptionChangeRefusal } from './decide/adoptionDeployment.ts';
 import { parseFarProperties } from './decide/farPreflights.ts';
@@ -16,10 +15,10 @@ import { rollbackRefusal } from './decide/groupSizes.ts';
 import { whyAdoptIsNeeded } from './decide/operationConflicts.ts';
 import { outputParameter } from './decide/outputParameter.ts';
 import { placementOf, placementRefusal } from './decide/placementChange.ts';
-import { droppedRegions, regionsRefusal, whyEntriesMoved } from './decide/regionsDeployment.ts';
 import { whyRuleIsRenamed, whyStageDiffers } from './decide/stageChange.ts';
 import { loweredVolumeRefusal } from './decide/volumeChange.ts';
 import { isRegionGivenUp, listOperationConflicts, readOperation } from './operationConflicts.ts';
+import { whyRegionsAreRefused } from './regionRefusals.ts';
 import type { CustomResourceEvent } from './respond.ts';
 
 type Properties = CustomResourceEvent['ResourceProperties'];
@@ -39,29 +38,6 @@ export async function refusalsOfUpdate(region: string, event: CustomResourceEven
     await whyRollbackIsUnsafe(region, event),
     ...(await listOperationConflicts(region, event)),
   ];
-}
-
-/**
- * Refuses settings in which a region has another place, or without a region that has members. A silent region fails the
- * deployment, until it is given up.
- */
-async function whyRegionsAreRefused(event: CustomResourceEvent): Promise<string | null> {
-  const { OldResourceProperties: old = {}, ResourceProperties: properties } = event;
-  if (!properties.Regions) return null;
-  const listed = parseListedRegions(properties.Regions, properties.RegionEntries);
-  const recorded = (await readSettings())?.regions;
-  const before = parseListedRegions(
-    old.Regions ?? recorded?.map(({ region }) => region).join() ?? '',
-    old.RegionEntries,
-  );
-  const moved = whyEntriesMoved(before, listed);
-  if (moved !== null) return moved;
-  const wanted = listed.map(({ region }) => region);
-  const dropped = droppedRegions(recorded, wanted);
-  const findNeededGroup = async (region: string) => ((await isRegionGivenUp(region)) ? null : findGroup(region));
-  const groups = (await Promise.all(dropped.map(findNeededGroup))).filter((group) => group !== null);
-  const inUse = groups.map(({ instances, ...group }) => ({ ...group, instances: instances.length }));
-  return regionsRefusal(environment('CLUSTER'), wanted, inUse, before);
 }
 
 /** The home region also judges the far regions, whose subnets its security group admits. */

@@ -9,6 +9,8 @@ export interface RegionInUse {
   readonly desiredCapacity: number;
 }
 
+const isInUse = ({ instances, desiredCapacity }: RegionInUse): boolean => instances > 0 || desiredCapacity > 0;
+
 /**
  * Returns the regions that the new settings no longer contain.
  * @param before regions in the cluster record; absent for a new cluster
@@ -34,7 +36,7 @@ export function regionsRefusal(
   dropped: readonly RegionInUse[],
   before: readonly ListedRegion[],
 ): string | null {
-  const used = dropped.find(({ instances, desiredCapacity }) => instances > 0 || desiredCapacity > 0);
+  const used = dropped.find(isInUse);
   if (used === undefined) return null;
   const { region, instances, desiredCapacity } = used;
   const stacks = listStacksOfRegion(cluster, before, region).map(({ name }) => name);
@@ -59,5 +61,32 @@ export function whyEntriesMoved(before: readonly ListedRegion[], wanted: readonl
     `the settings (etcd-appliance.regions) move ${moves.join(', and ')}, but a region must keep its place in the list: ` +
     'restore the order, add a new region at the end, and keep the entry of a region that was left as ' +
     '{"region": ..., "retired": true} (docs/settings.md#the-list-of-regions)'
+  );
+}
+
+/**
+ * Returns why a new home stack is refused, or null. Members in its far regions belong to a cluster with another home,
+ * and would lose their table and their signer with the deployment of their own stack.
+ * @param far the existing groups in the far regions
+ */
+export function whyHomeHasMoved(cluster: string, home: string, far: readonly RegionInUse[]): string | null {
+  const used = far.filter(isInUse).map(({ region }) => region);
+  if (used.length === 0) return null;
+  return (
+    `the settings (etcd-appliance.regions) begin with ${home}, but the cluster ${cluster} already has members in ${used.join(' and ')}, ` +
+    'and its home region cannot change: restore the order, and add a new region at the end (docs/settings.md#the-list-of-regions)'
+  );
+}
+
+/** Returns the region that becomes the second entry with this deployment. It gets the stack `getFirstPeeringName`. */
+export function findNewSecond(before: readonly ListedRegion[], wanted: readonly ListedRegion[]): string | undefined {
+  return wanted.find(({ region, entry }) => entry === 1 && before.every((one) => one.region !== region))?.region;
+}
+
+/** @param former a region that was given up, and may still have its stacks */
+export function describeTakenEntry(newSecond: string, former: string): string {
+  return (
+    `the settings (etcd-appliance.regions) have ${newSecond} as regions.1, whose peering stack and address range may still belong to ${former}: ` +
+    `put {"region": "${former}", "retired": true} in that place, and ${newSecond} at the end of the list (docs/two-regions.md#replace-a-region)`
   );
 }

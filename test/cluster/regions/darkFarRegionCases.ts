@@ -11,6 +11,7 @@ import { listAdvisedStarts } from '../support/advisedStarts.ts';
 import {
   createdCluster,
   eventually,
+  prepareTestCluster,
   succeeds,
   type TestCluster,
   threeTestRegions,
@@ -108,4 +109,22 @@ test('no write has failed or is lost', async () => {
     etcd,
     members.filter(({ status }) => status?.health.verdict === 'healthy'),
   );
+});
+
+test('2 + 1 replaces its dark region, whose entry keeps its place while its stacks exist', async () => {
+  await cluster.close();
+  cluster = await createdCluster({ members: [2, 1], etcd, roundTripMs: 25 });
+  await giveUpAsAdvised(second, 'fail');
+  await deployCluster(cluster.localAws, await prepareTestCluster({ members: 3, etcd }));
+  await setRoundTrip(cluster.localAws, 25, [home, third]);
+  const [atHome, added] = [
+    { region: home, members: 3 },
+    { region: third, members: 0 },
+  ];
+  const retired = { region: second, retired: true };
+  await expect(deployRegions([atHome, added])).rejects.toThrow(`{"region": "${second}", "retired": true}`);
+  await deployRegions([atHome, retired, added]);
+  const { summary } = await readReport(changeRegions(cluster, adding(third, 2, 1)));
+  expect(summary).toContain(`2 members in ${home} and 1 in ${third}`);
+  await awaitNoProblem();
 });

@@ -95,7 +95,8 @@ describe('a running cluster of 2 + 2 + 1', () => {
     ['swaps the far regions', [atHome, inThird, inSecond], `${third} from regions.2 to regions.1`],
     ['drops the middle entry', [atHome, inThird], '"retired": true'],
     ['retires a region with members', [atHome, retired, inThird], `still has 2 instances`],
-    ['names another home region', [inSecond, atHome, inThird], 'already exist'],
+    ['makes a far region the home', [inSecond, atHome, inThird], 'restore the order'],
+    ['begins with a new region', [{ region: 'eu-west-3', members: 2 }, inSecond, inThird], 'restore the order'],
   ])('refuses a deployment that %s, and stays as it is', async (_what, regions, refusal) => {
     const before = [await listInstanceIds(), await itemOf(cluster, 'settings')];
     await expect(deploy(...regions)).rejects.toThrow(refusal);
