@@ -17,6 +17,7 @@
  */
 
 import { toDnsMembers } from '#model/dns/dnsRecords.ts';
+import { listWantedRegions } from '#model/dns/placement.ts';
 import { writesOldNames } from '#model/record/adoption.ts';
 import type { KnownMember } from '#model/rules/knownMembers.ts';
 import { listTooSlowForNames } from '#model/rules/shedding.ts';
@@ -61,7 +62,7 @@ export function buildDnsFacts(
     securePort: securePort(version, transport, legacyNames !== undefined),
     members: toDnsMembers(advertised, going, new Set(leaving === undefined ? [] : [leaving]), findAddress),
     regions: regions.map(({ region }) => region),
-    wantedRegions: regions.filter(({ wanted }) => wanted !== 0).map(({ region }) => region),
+    wantedRegions: listWantedRegions(regions, settings.regions),
     ...(legacyNames && adoption && writesOldNames(adoption) && { oldNames: { ...legacyNames, adoption, listed } }),
     ...(takeoverRequestedAt && { takeoverRequestedAt }),
     ...(urgent && { urgent }),

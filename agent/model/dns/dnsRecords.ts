@@ -64,7 +64,7 @@ export interface DnsFacts {
   readonly members: readonly DnsMember[];
   /** Regions of the cluster, the home region first. */
   readonly regions: readonly string[];
-  /** Those of them whose group wants members, or does not answer. Absent: only the voters show that. */
+  /** As `listWantedRegions`. Absent: only the voters show that. */
   readonly wantedRegions?: readonly string[];
   /** As in `ClusterSettings`. */
   readonly takeoverRequestedAt?: string | undefined;

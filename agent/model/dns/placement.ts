@@ -10,6 +10,7 @@
  * With voters in three regions, the last endpoint leads out of the clients' region instead. The cluster then survives
  * the loss of the home region, without which no agent can change a name.
  */
+import type { RegionOfCluster } from '../record/clusterSettings.ts';
 import type { DnsMember } from './dnsRecords.ts';
 
 export interface Placing {
@@ -65,6 +66,19 @@ export function placeEndpoints(
   const last = withOneVoterEach(current.slice(-1), placing, [isOutside(placing.region)], false);
   const farRegion = findLastMember(last, placing)?.region ?? null;
   return [...withOneVoterEach(current.slice(0, -1), placing, [isNear, isOutside(farRegion)], spreads), ...last];
+}
+
+/**
+ * Returns the regions that should have members. The settings decide for a region that does not answer.
+ * @param groups the desired capacity in each region; null if it is unknown
+ */
+export function listWantedRegions(
+  groups: readonly { readonly region: string; readonly wanted: number | null }[],
+  settings: readonly RegionOfCluster[] = [],
+): readonly string[] {
+  return groups
+    .filter(({ region, wanted }) => (wanted ?? settings.find((one) => one.region === region)?.members) !== 0)
+    .map(({ region }) => region);
 }
 
 /**

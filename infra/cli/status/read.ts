@@ -1,6 +1,7 @@
 /** Reads the status of a cluster: record, groups, members (through Run Command), DNS zone and executions. */
 
 import { clusterDomain } from '#model/dns/dnsRecords.ts';
+import { listWantedRegions } from '#model/dns/placement.ts';
 import { type ClusterSettings, resolveLaterSettings } from '#model/record/clusterSettings.ts';
 import { freed } from '#model/rules/lockRules.ts';
 import { createAuthReader } from '../../../agent/host/authParts.ts';
@@ -139,7 +140,7 @@ export async function readStatus(outputs: Outputs, options: StatusOptions = {}):
     ...(await alarms),
     dns: await readDns(
       cluster,
-      { regions, wantedRegions: listWantedRegions(regions, found.groups) },
+      { regions, wantedRegions: listWantedRegions(listCapacities(regions, found.groups), settings?.regions) },
       settings,
       instances,
       drained,
@@ -257,8 +258,8 @@ async function readDrainedInstance(): Promise<string | undefined> {
   return getDrainedInstance(await readItem('membership'), Date.now());
 }
 
-function listWantedRegions(regions: readonly string[], groups: readonly RegionGroup[]): readonly string[] {
-  return regions.filter((region) => groups.find((group) => group.region === region)?.desired !== 0);
+function listCapacities(regions: readonly string[], groups: readonly RegionGroup[]) {
+  return regions.map((region) => ({ region, wanted: groups.find((one) => one.region === region)?.desired ?? null }));
 }
 
 async function readDns(

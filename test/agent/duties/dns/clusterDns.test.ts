@@ -88,3 +88,12 @@ test("the writer learns of the lock, of urgency, of a takeover and of the view's
   expect(facts).toMatchObject({ paused: true, urgent: true, takeoverRequestedAt: 'then' });
   expect(facts.ageMs?.()).toBe(7);
 });
+
+test('a silent region is wanted only if the settings give it members', () => {
+  const listed = ['home', 'silent', 'empty'].map((region) => ({ region, members: region === 'empty' ? 0 : 1 }));
+  const { state } = cluster({
+    settings: { hostedZone: {}, regions: listed },
+    regions: listed.map(({ region }) => ({ region, group: null, wanted: region === 'home' ? 2 : null })),
+  });
+  expect(buildDnsFacts(state).wantedRegions).toEqual(['home', 'silent']);
+});
