@@ -7,12 +7,12 @@ import type { Problem } from '#model/reports/problems.ts';
 import { classifyOldText, listHealthReasons } from '#model/reports/reasons.ts';
 import { quorum } from '#model/rules/membership.ts';
 import type { Description } from '../../../agent/protocol.ts';
+import { findLinkProblems } from '../../../tasks/shared/decide/brokenLinks.ts';
 import { describeLost } from '../../../tasks/shared/decide/strength.ts';
 import { awaitsAdoption, ofAdoption } from './adoption.ts';
 import { type Found, once, reportedBy, withRestoreTest } from './agentProblems.ts';
 import { ofAllLost, waitsToJoin } from './allLost.ts';
 import { isBlind, ofBlindAgents, ofBlindLeader } from './blindness.ts';
-import { findLinkProblems } from './brokenLinks.ts';
 import {
   allCertificatesEnded,
   atWork,
@@ -73,7 +73,7 @@ function symptomsOf(facts: StatusFacts): readonly Symptom[] {
     ...ofRecord(facts),
     ...unread,
     ...findRegionProblems(facts),
-    ...findLinkProblems(facts),
+    ...findLinkProblems(facts.group.instances),
     ...withUserTrust(fromAgents, facts.userTrust),
     ...faultsOfAll(descriptions).filter(({ heading }) => reported.every((one) => one.heading !== heading)),
     // A recovery terminates the instances that do not answer.

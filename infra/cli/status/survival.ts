@@ -8,8 +8,8 @@ import {
   spreadEvenly,
 } from '#model/rules/layout.ts';
 import { regionOfZone } from '#model/rules/regions.ts';
+import { type BrokenLink, listBrokenLinks } from '../../../tasks/shared/decide/brokenLinks.ts';
 import { countText } from '../shared/text.ts';
-import { type BrokenLink, listBrokenLinks } from './brokenLinks.ts';
 import type { StatusFacts, Warning } from './facts.ts';
 import { hostActionsPage, listCurrentMembers } from './hosts.ts';
 import { operating } from './problems.ts';
@@ -67,7 +67,7 @@ function survivesRegion(region: string, voters: readonly NamedVoter[], links: re
 function judgeRegions(facts: StatusFacts, voters: readonly NamedVoter[]): readonly RegionLoss[] {
   const { regions = [], intended = [] } = facts;
   const listed = regions !== 'unknown' && regions.length > 2 ? regions : intended;
-  const links = listBrokenLinks(facts);
+  const links = listBrokenLinks(facts.group.instances);
   return listed.map(({ region }) => ({ region, isSurvived: survivesRegion(region, voters, links) }));
 }
 
@@ -76,7 +76,9 @@ export function judgeSurvival(facts: StatusFacts): SurvivedLosses | null {
   const now = judgeVoters(facts);
   if (now === null) return null;
   const hasUnknownZone = now.voters.some(({ zone, isDown }) => zone === undefined && !isDown);
-  const { spareVoters, criticalZones } = judgeLayout(withBrokenLinks(now.voters, listBrokenLinks(facts)));
+  const { spareVoters, criticalZones } = judgeLayout(
+    withBrokenLinks(now.voters, listBrokenLinks(facts.group.instances)),
+  );
   const survivesKnownZones = criticalZones.length === 0;
   const regions = judgeRegions(facts, now.voters);
   const [, second, third] = regions;

@@ -3,7 +3,7 @@ import type { BackupRecord } from '#model/data/backups.ts';
 import type { RaftTiming } from '#model/process/timing.ts';
 import { type Failure, leastDrillMembers } from '#model/rules/drill.ts';
 import { type ClusterFacts, toReports } from '../../shared/decide/clusterFacts.ts';
-import { operationProblems, type Problems } from '../../shared/decide/clusterProblems.ts';
+import { linkProblems, operationProblems, type Problems } from '../../shared/decide/clusterProblems.ts';
 import type { GroupState } from '../../shared/decide/group.ts';
 import { findLeader, type MemberReport } from '../../shared/decide/memberReports.ts';
 
@@ -47,7 +47,12 @@ export function drillProblems(facts: DrillFacts, failure: Failure): Problems {
       ...facts.groups.flatMap(suspendedProblems),
       ...facts.launches.flatMap((launch) => launchProblems(launch, failure)),
     ],
-    passing: [...passing, ...backupProblems(facts), ...(passing.length === 0 ? leaderProblems(reports) : [])],
+    passing: [
+      ...passing,
+      ...linkProblems(facts.surveys),
+      ...backupProblems(facts),
+      ...(passing.length === 0 ? leaderProblems(reports) : []),
+    ],
   };
 }
 

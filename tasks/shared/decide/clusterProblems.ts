@@ -1,6 +1,7 @@
 /** Problems that prevent operations on running members. Pure. */
 
 import { commonNames } from '#model/security/certificates.ts';
+import { findLinkProblems } from './brokenLinks.ts';
 import { type ClusterFacts, type MemberSurvey, toReports } from './clusterFacts.ts';
 import { capacityProblems, instanceProblems, listStayingInAllGroups } from './group.ts';
 import { lockProblems } from './lock.ts';
@@ -69,6 +70,14 @@ export function passingProblems(facts: ClusterFacts, changed: string): readonly 
     ...listProblems(reports, []),
     ...reachProblems(surveys),
   ];
+}
+
+/** Returns the broken links between regions, for an operation that stops members: the others may then be no quorum. */
+export function linkProblems(surveys: readonly MemberSurvey[]): readonly string[] {
+  const agents = toReports(surveys).flatMap(({ instanceId, description }) =>
+    description === null ? [] : { instanceId, zone: description.zone, agent: description },
+  );
+  return findLinkProblems(agents).map(({ text }) => text);
 }
 
 /**

@@ -6,7 +6,7 @@ import { nextTransport } from '#model/security/transport.ts';
 import { firstWithTls, servesTls } from '#model/versions/minors.ts';
 import { isSupported } from '#model/versions/versions.ts';
 import { type ClusterFacts, type MemberSurvey, sortForRestart } from '../../shared/decide/clusterFacts.ts';
-import { operationProblems, type Problems } from '../../shared/decide/clusterProblems.ts';
+import { linkProblems, operationProblems, type Problems } from '../../shared/decide/clusterProblems.ts';
 import type { CheckedTlsMigration, MigrationPlan } from '../tasks.ts';
 
 /**
@@ -59,7 +59,7 @@ export function migrationProblems(facts: ClusterFacts, to: TransportMode | null 
           ]
         : []),
     ],
-    passing,
+    passing: [...passing, ...linkProblems(facts.surveys)],
   };
 }
 

@@ -10,7 +10,7 @@ import type { Survey } from '../../../agent/protocol.ts';
 import { preflightProblems, processProblems } from '../../rotation/decide/rotationPreflight.ts';
 import { findUnrestoredRotation } from '../../rotation/decide/rotationRecord.ts';
 import { type ClusterFacts, type MemberSurvey, toReports } from '../../shared/decide/clusterFacts.ts';
-import { clockProblems, type Problems, passingProblems } from '../../shared/decide/clusterProblems.ts';
+import { clockProblems, linkProblems, type Problems, passingProblems } from '../../shared/decide/clusterProblems.ts';
 import { lockProblems } from '../../shared/decide/lock.ts';
 import { dataProblems, type MemberReport } from '../../shared/decide/memberReports.ts';
 import type { CheckedUpgrade, UpgradePlan } from '../tasks.ts';
@@ -77,7 +77,12 @@ export function upgradeProblems(
       ...surveys.flatMap(spaceProblems),
       ...surveys.flatMap(clockProblems),
     ],
-    passing: [...passingProblems(facts, 'upgraded'), ...clusterVersionProblems(surveys), ...v2Problems(facts)],
+    passing: [
+      ...passingProblems(facts, 'upgraded'),
+      ...linkProblems(surveys),
+      ...clusterVersionProblems(surveys),
+      ...v2Problems(facts),
+    ],
   };
 }
 

@@ -33,3 +33,17 @@ test.each(['settings', 'defragmentation'] as const)('a restart for %s needs a vo
   expect(whyNotStop(purpose, { ...healthy, terminating: ['b', 'c'] })).not.toBeNull();
   expect(whyNotStop(purpose, { ...healthy, members: [knownMember('a')] })).toBeNull();
 });
+
+test.each(['operationStep', 'settings', 'defragmentation'] as const)(
+  'a restart for %s waits while the other voters are no quorum without a broken link',
+  (purpose) => {
+    const far = [
+      knownMember('b', { region: 'second', unconnectedPeers: ['id-c'] }),
+      knownMember('c', { region: 'third', unconnectedPeers: ['id-b'] }),
+    ];
+    const facts = { ...healthy, members: [knownMember('a'), ...far] };
+    expect(whyNotStop(purpose, facts)).toMatch(/between b and c/);
+    expect(whyNotStop(purpose, { ...facts, ownId: 'id-b' })).toBeNull();
+    expect(whyNotStop(purpose, { ...facts, members: [...facts.members, knownMember('d')] })).toBeNull();
+  },
+);
