@@ -34,7 +34,7 @@ async function removeUnjoined(execution: string, record: RegionChangeRecord): Pr
     throw new Error(`no response within ${timeoutMs / 1000} s`);
   });
   const cleanUp = async () => {
-    const { groups, listed } = await readMembership(execution);
+    const { groups, listed } = await readMembership(execution, record);
     await terminateUnjoined(findUnjoinedInstances(groups, listed, record), isLate);
   };
   try {

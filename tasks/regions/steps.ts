@@ -153,7 +153,7 @@ export const disableRegion: Handler<'disableRegion'> = async (input) => {
   await renewLease(input);
   const record = await readOwnRecord('regions', input.token);
   const { home, second, from } = record;
-  const membership = await readMembership(input.execution);
+  const membership = await readMembership(input.execution, record);
   const countMembers = (region: string) => {
     const group = membership.groups.find((one) => one.region === region);
     const staying = group === undefined ? [] : stayingInstances(group);

@@ -1,27 +1,47 @@
-import { readGroups, terminateInstance } from '../aws/group.ts';
-import { type GroupState, stayingIds } from '../shared/decide/group.ts';
+import type { RegionChangeRecord } from '#model/record/record.ts';
+import { readGroup, terminateInstance } from '../aws/group.ts';
+import { readActiveRegions } from '../aws/record.ts';
+import { unlessSilent } from '../aws/silentRegion.ts';
+import { stayingIds } from '../shared/decide/group.ts';
 import { listedNames } from '../shared/decide/memberReports.ts';
 import { mayQuorumNeed } from '../shared/decide/neededVoters.ts';
 import { describeMembers } from '../shared/queryAgents.ts';
-import type { UnjoinedInstances } from './decide/unjoined.ts';
+import { selectMembersIn } from '../shared/silence.ts';
+import type { SizedGroup, UnjoinedInstances } from './decide/unjoined.ts';
 import { lowerCapacity } from './lowerCapacity.ts';
 
 export interface RegionMembership {
   /** Groups of all regions, the home region first. */
-  readonly groups: readonly GroupState[];
+  readonly groups: readonly SizedGroup[];
   /** Names in the member lists. */
   readonly listed: readonly string[];
 }
 
-/** @throws Error if a region does not answer, no member returns the member list, or the quorum may need an unlisted instance */
-export async function readMembership(execution: string): Promise<RegionMembership> {
-  const groups = await readGroups();
+/**
+ * A remaining region need not answer. It then counts with its listed members, and without instances.
+ * @throws Error if a region of the change does not answer, no member returns the member list, or the quorum may need an
+ * unlisted instance
+ */
+export async function readMembership(
+  execution: string,
+  { home, second }: Pick<RegionChangeRecord, 'home' | 'second'>,
+): Promise<RegionMembership> {
+  const regions = await readActiveRegions();
+  const answers = await Promise.all(
+    regions.map((region) => ([home, second].includes(region) ? readGroup(region) : unlessSilent(readGroup(region)))),
+  );
+  const groups = answers.filter((group) => group !== null);
   const reports = await describeMembers(stayingIds(groups), execution);
   const listed = listedNames(reports);
   if (listed.length === 0) throw new Error('no member returned the member list');
   const needed = stayingIds(groups).filter((id) => !listed.includes(id) && mayQuorumNeed(id, reports));
   if (needed.length > 0) throw new Error(`the quorum may need ${needed.join(', ')}, whose member has not started yet`);
-  return { groups, listed };
+  const countListed = async (region: string): Promise<SizedGroup> => ({
+    region,
+    desiredCapacity: (await selectMembersIn([region], listed)).length,
+    instances: [],
+  });
+  return { groups: await Promise.all(regions.map((region, at) => answers[at] ?? countListed(region))), listed };
 }
 
 /**

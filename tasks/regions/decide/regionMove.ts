@@ -144,7 +144,14 @@ function findNextMove({ record, groups, reports }: MoveFacts, listed: readonly s
   const group = next.where === 'home' ? home : second;
   const region = group?.region ?? '';
   if (next.what === 'add') return move('add', region);
-  return move('remove', region, chooseMemberToRemove(members(group), reports));
+  const old = chooseMemberToRemove(members(group), reports);
+  // The target counts on the members of a remaining region, which can have lost one while the change was halted.
+  const short = groups.find((one) => one !== home && one !== second && members(one).length < one.desiredCapacity);
+  return short === undefined || isUnhealthy(old, reports) ? move('remove', region, old) : move('add', short.region);
+}
+
+function isUnhealthy(instanceId: string, reports: readonly MemberReport[]): boolean {
+  return healthProblems(reports.filter((one) => one.instanceId === instanceId && answers(one))).length > 0;
 }
 
 /**
@@ -179,9 +186,7 @@ function chooseMemberToRemove(
 ): string {
   const leader = findLeader(reports);
   const crowd = (zone: string) => members.filter((one) => one.zone === zone).length;
-  const isUnhealthy = (id: string) =>
-    healthProblems(reports.filter((one) => one.instanceId === id && answers(one))).length > 0;
-  const rank = (id: string) => (isUnhealthy(id) ? -1 : Number(id === leader));
+  const rank = (id: string) => (isUnhealthy(id, reports) ? -1 : Number(id === leader));
   const [first] = [...members].sort(
     (a, b) =>
       rank(a.instanceId) - rank(b.instanceId) ||

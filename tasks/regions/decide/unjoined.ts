@@ -6,13 +6,15 @@ import type { RegionChangeRecord } from '#model/record/record.ts';
 import { type GroupState, stayingInstances } from '../../shared/decide/group.ts';
 import { countMembersAt, sumMembers } from './regionLayout.ts';
 
+export type SizedGroup = Pick<GroupState, 'region' | 'desiredCapacity' | 'instances'>;
+
 export interface UnjoinedInstances {
   readonly terminate: readonly { readonly region: string; readonly instanceId: string }[];
   /** Groups whose desired capacity exceeds their instances. */
   readonly lower: readonly { readonly region: string; readonly capacity: number }[];
 }
 
-const sumCapacities = (groups: readonly GroupState[]): number =>
+const sumCapacities = (groups: readonly SizedGroup[]): number =>
   sumMembers(groups.map(({ desiredCapacity }) => desiredCapacity));
 
 /**
@@ -24,7 +26,7 @@ const sumCapacities = (groups: readonly GroupState[]): number =>
  * @param listed names in the member lists, including lost members
  */
 export function findUnjoinedInstances(
-  groups: readonly GroupState[],
+  groups: readonly SizedGroup[],
   listed: readonly string[],
   { home, second, from, to }: Pick<RegionChangeRecord, 'home' | 'second' | 'from' | 'to'>,
 ): UnjoinedInstances {

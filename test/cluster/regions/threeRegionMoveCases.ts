@@ -1,13 +1,29 @@
 /** One cluster grows to three regions and returns to one, while a client writes. Each test continues the one before. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { AutoScalingClient, ResumeProcessesCommand, SuspendProcessesCommand } from '@aws-sdk/client-auto-scaling';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
 import { setRoundTrip } from '../../../infra/local/start/deploy.ts';
 import { stateNames } from '../../../workflows/states/stateNames.ts';
-import { createdCluster, succeeds, type TestCluster, threeTestRegions } from '../support/cluster.ts';
-import { entered, redrive, stopAt } from '../support/executions.ts';
+import {
+  createdCluster,
+  sdkOptions,
+  succeeds,
+  type TestCluster,
+  threeTestRegions,
+  within,
+} from '../support/cluster.ts';
+import { darkenRegion } from '../support/darkRegion.ts';
+import { entered, redrive, stopAt, upgrade } from '../support/executions.ts';
 import { expectPlaced } from '../support/multiregion.ts';
 import { timingOf } from '../support/record.ts';
-import { changeRegions, cutLink, membersByRegion, startRegionChange } from '../support/regionMembers.ts';
+import {
+  changeRegions,
+  cutLink,
+  eventuallyLedFromHome,
+  membersByRegion,
+  startRegionChange,
+} from '../support/regionMembers.ts';
 import { expectNoLoss, type Traffic } from '../support/traffic.ts';
 import { stopRegionChangeAt } from './regionChanges.ts';
 import { noRoutesToThird } from './regionNetworks.ts';
@@ -72,6 +88,23 @@ test('the second region replaces a member that it loses while the third one is m
   await expectPlaced(cluster, [2, 1, 1]);
 });
 
+test('a resumed change removes no member until the second region has replaced a lost one', async () => {
+  const [lost = ''] = (await listMembersOfSecond()) ?? [];
+  const groups = new AutoScalingClient(sdkOptions(cluster.localAws, second));
+  const launches = { AutoScalingGroupName: cluster.outputs.GroupName, ScalingProcesses: ['Launch'] };
+  const listVoters = async () => (await membersByRegion(cluster))[0]?.[0]?.member?.members.map(({ name }) => name);
+  await stopRegionChangeAt(cluster, leaving(third, 2), stateNames.allowJoining);
+  await groups.send(new SuspendProcessesCommand(launches));
+  await (await cluster.localAws.region(second)).services.ec2.lose(lost);
+  await within(300_000, 'the removal of the lost member', async () => (await listVoters())?.length === 3);
+  const execution = await startRegionChange(cluster, { action: 'resume' });
+  await sleep(90_000);
+  expect(await listVoters()).toHaveLength(3);
+  await groups.send(new ResumeProcessesCommand(launches));
+  await succeeds(cluster.ended(execution));
+  await expectPlaced(cluster, [2, 1, 0]);
+});
+
 test('a resumed change ends with 1 + 1 + 1, and with the timing for the link between the far regions', async () => {
   // A simulated TLS handshake takes one trip instead of four, so the agents measure a quarter of this.
   await setRoundTrip(cluster.localAws, 320, [second, third]);
@@ -80,6 +113,15 @@ test('a resumed change ends with 1 + 1 + 1, and with the timing for the link bet
   await expectPlaced(cluster, [1, 1, 1]);
   expect(timing?.electionTimeoutMs).toBeGreaterThan(1_000);
   expect(summary).toContain('survives the loss of any one region');
+});
+
+test('an upgrade is refused while the far regions have no connection, because their quorum needs the home', async () => {
+  await eventuallyLedFromHome(cluster);
+  await cutLink(cluster, true, [second, third]);
+  await sleep(30_000);
+  const refused = await upgrade(cluster, { to: '3.6' });
+  await cutLink(cluster, false, [second, third]);
+  expect(refused).toMatchObject({ error: 'PreflightFailed', cause: expect.stringContaining('is broken') });
 });
 
 test('a redriven change leaves the second region, and keeps the timing for the third one', async () => {
@@ -94,6 +136,15 @@ test('a redriven change leaves the second region, and keeps the timing for the t
 test('an abandoned change terminates only the instance that has not joined', async () => {
   await stopRegionChangeAt(cluster, adding(second, 2, 2), 'Choose the measuring instances');
   await change({ action: 'abandon' });
+  await expectPlaced(cluster, [2, 0, 1]);
+});
+
+test('it does so while the remaining region does not answer', async () => {
+  await stopRegionChangeAt(cluster, adding(second, 2, 2), 'Choose the measuring instances');
+  const bringBack = await darkenRegion(cluster, third, 'fail');
+  await change({ action: 'abandon' });
+  await bringBack();
+  await sleep(120_000);
   await expectPlaced(cluster, [2, 0, 1]);
 });
 

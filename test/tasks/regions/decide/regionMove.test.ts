@@ -52,6 +52,21 @@ describe('a move', () => {
     expect(chosen(spread, { home: five, away: [], members: [] })).toMatchObject({ verdict: 'halted' });
   });
 
+  test.each([
+    ['has no instance', []],
+    ['has an instance that has not joined', ['i-9']],
+  ])('removes no member while a remaining region %s', (_, successors) => {
+    const members = ['i-1', 'i-2', 'i-5'];
+    const groups = [
+      groupIn('home', ['i-1', 'i-2']),
+      { ...groupIn('other', successors), desiredCapacity: 1 },
+      groupIn('away', ['i-5']),
+    ];
+    const reports = [...members, ...successors].map((name) => reportOf(name, members, { leader: 'i-1' }));
+    const record = changeRecord({ to: { home: 1, second: 1 } });
+    expect(chooseMove({ record, groups, reports })).toMatchObject({ move: { step: 'add', region: 'other' } });
+  });
+
   test('waits for a wanted learner, which may still be unhealthy', () => {
     const joining = { home: five, away: ['i-9'], learners: ['i-9'], unwell: ['i-9'] };
     expect(chosen(spread, joining)).toMatchObject({ move: { step: 'add', region: 'away', known: five } });
