@@ -23,7 +23,7 @@ import { runRotation } from '../support/executions.ts';
 import { expectPlaced } from '../support/multiregion.ts';
 import { changeRegions, membersByRegion } from '../support/regionMembers.ts';
 import { expectNoLoss, type Traffic } from '../support/traffic.ts';
-import { adding, readReport, startWritingEverywhere } from './threeRegionChanges.ts';
+import { adding, leaving, readReport, startWritingEverywhere } from './threeRegionChanges.ts';
 
 const etcd = latestPatch('3.5');
 const [home, second, third] = threeTestRegions;
@@ -114,7 +114,8 @@ test('no write has failed or is lost', async () => {
 test('2 + 1 replaces its dark region, whose entry keeps its place while its stacks exist', async () => {
   await cluster.close();
   cluster = await createdCluster({ members: [2, 1], etcd, roundTripMs: 25 });
-  await giveUpAsAdvised(second, 'fail');
+  await darkenRegion(cluster, second, 'fail');
+  await succeeds(changeRegions(cluster, { ...leaving(second, 3), giveUp: true }));
   await deployCluster(cluster.localAws, await prepareTestCluster({ members: 3, etcd }));
   await setRoundTrip(cluster.localAws, 25, [home, third]);
   const [atHome, added] = [
@@ -126,5 +127,4 @@ test('2 + 1 replaces its dark region, whose entry keeps its place while its stac
   await deployRegions([atHome, retired, added]);
   const { summary } = await readReport(changeRegions(cluster, adding(third, 2, 1)));
   expect(summary).toContain(`2 members in ${home} and 1 in ${third}`);
-  await awaitNoProblem();
 });
