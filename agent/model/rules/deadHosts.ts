@@ -13,12 +13,15 @@ export const deadHostAfterMs = 60_000;
 
 /**
  * Returns why a member will never serve again, as words that follow "its instance"; null if it may. A member that
- * answers is alive, whatever AWS reports. Foreign members are never removed.
+ * answers is alive, whatever AWS reports, unless its region was given up. Foreign members are never removed.
  */
 export function whyDead(member: KnownMember, members: readonly KnownMember[]): string | null {
-  if (member.healthy || member.foreign) return null;
+  if (member.foreign) return null;
+  // An agent that reaches the table reads the mark, and stops its member itself.
+  if (member.isGivenUp && (!member.healthy || member.agentFault === 'silent'))
+    return `is in ${member.region}, which was given up`;
+  if (member.healthy) return null;
   if (member.instance === 'gone') return 'is gone';
-  if (member.isGivenUp) return `is in ${member.region}, which was given up`;
   const sound = members.map((one) => ({ ...one, healthy: one.healthy && !one.differs }));
   if (!member.isSilentInTermination || !canPause(member.id, sound)) return null;
   return `is being terminated, and has been silent for ${deadHostAfterMs / 1000} s`;

@@ -10,6 +10,8 @@ test.each<[string, Partial<KnownMember>[], boolean]>([
   ['is silent while its instance is terminated', [silent, {}, {}], true],
   ['is one of two such members of five', [silent, silent, {}, {}, {}], true],
   ['is only silent', [{ healthy: false }, {}, {}], false],
+  ['serves in a region that was given up, without an agent', [{ isGivenUp: true, agentFault: 'silent' }, {}, {}], true],
+  ['serves in such a region until its agent stops it', [{ isGivenUp: true }, {}, {}], false],
   ['is foreign', [{ ...silent, foreign: true }, {}, {}], false],
   ['is needed for the quorum', [silent, { healthy: false }, {}, {}], false],
   ['is needed for a majority with the right data', [silent, { differs: true }, {}], false],
