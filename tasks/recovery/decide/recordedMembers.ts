@@ -10,7 +10,7 @@ export interface MembershipFacts {
   /** Names of the members with which the cluster was created. */
   readonly firstMembers: readonly string[];
   readonly dormant: Pick<DormantRecord, 'claim' | 'resumedAt'> | null;
-  readonly turn: Pick<MembershipTurn, 'holder' | 'drains'> | null;
+  readonly turn: Pick<MembershipTurn, 'holder' | 'purpose' | 'drains'> | null;
 }
 
 /** An addition or a removal. Each member is recorded as `ID NAME`, and an added one is the last. */
@@ -27,16 +27,24 @@ const toNames = (members: readonly string[]): readonly string[] => members.map((
 
 /** Returns the names in each list of voters that may be current. */
 export function listPossibleVoters(facts: MembershipFacts): readonly (readonly string[])[] {
-  const recorded = listRecordedVoters(facts);
-  if (!mayLackLastChange(facts)) return recorded;
+  const turns = listUnreportedTurns(facts);
+  const leaving = new Set(turns.flatMap(({ holder = [], purpose }) => (purpose === 'leave' ? holder : [])));
+  let lists = listRecordedVoters(facts);
+  for (const holder of leaving) lists = [...lists, ...lists.map((names) => names.filter((name) => name !== holder))];
+  // The recorded lists have a learner both with and without its vote.
+  if (turns.every(({ purpose = '' }) => purpose === 'leave' || purpose.startsWith('promote '))) return lists;
   // One more voter, who counts as silent without a name, gives the same quorum as one voter less in another region.
-  return [...recorded, ...recorded.map((names) => [...names, ''])];
+  return [...lists, ...lists.map((names) => [...names, ''])];
 }
 
+type Turn = Pick<MembershipTurn, 'holder' | 'purpose'>;
+
 /** An agent records a change after it has made it. Until then, it holds the turn or leaves an entry about that turn. */
-function mayLackLastChange({ changes, turn }: MembershipFacts): boolean {
-  const newest = changes.find((change) => isListChange(change) || isUnknownOutcome(change));
-  return (turn?.holder !== undefined && turn.drains !== true) || (newest !== undefined && isUnknownOutcome(newest));
+function listUnreportedTurns({ changes, turn }: MembershipFacts): readonly Turn[] {
+  const last = changes.findIndex(isListChange);
+  const ended = (last === -1 ? changes : changes.slice(0, last)).filter(isUnknownOutcome);
+  const held = turn?.holder !== undefined && turn.drains !== true ? [turn] : [];
+  return [...held, ...ended.map(({ before }) => before as Turn)];
 }
 
 function listRecordedVoters({ changes, firstMembers, dormant }: MembershipFacts): readonly (readonly string[])[] {

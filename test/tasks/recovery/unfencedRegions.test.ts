@@ -60,6 +60,15 @@ const toThreeAndThree = [add('h3', 'h1 h2 s1 s2 s3'), promote('h3')];
 test.each([
   ['3 + 3 whose turn is still held', true, toThreeAndThree, { membership: turn }],
   ['3 + 3 after a turn without a report', true, [...toThreeAndThree, unknownOutcome], {}],
+  ['3 + 3 while a silent member leaves', false, toThreeAndThree, { membership: { ...turn, holder: 's1' } }],
+  ['3 + 3 while a member is promoted', false, toThreeAndThree, { membership: { ...turn, purpose: 'promote h3' } }],
+  ['3 + 3 while a member joins', true, toThreeAndThree, { membership: { ...turn, holder: 's4', purpose: 'join' } }],
+  [
+    '3 + 3 while a silent member leaves, after such a turn at home',
+    true,
+    [...toThreeAndThree, unknownOutcome],
+    { membership: { ...turn, holder: 's1' } },
+  ],
   ['3 + 3 that was recorded after such a turn', false, [unknownOutcome, ...toThreeAndThree], {}],
   ['3 + 3 while a member restarts', false, toThreeAndThree, { membership: { ...turn, drains: true } }],
   ['3 + 2 after a turn without a report', false, [remove('s3', 'h1 h2 h3 s1 s2'), unknownOutcome], {}],
