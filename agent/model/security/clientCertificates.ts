@@ -66,7 +66,9 @@ export async function queryCertifiedClients(
   return [...Map.groupBy(items.filter(isCertificate), ({ name }) => name)]
     .map(([name, certificates]): CertifiedClient => {
       const newest = certificates.reduce((a, b) => (getSortKey(b) > getSortKey(a) ? b : a));
-      const valid = certificates.filter(isValid);
+      const valid = certificates.filter(
+        (one) => isValid(one) && judgeByAuthorities(one, authorities).lockedOut !== 'signerDropped',
+      );
       const ifValid = endsSoon(newest, nowMs) ? 'endsSoon' : 'valid';
       return {
         name,

@@ -118,6 +118,7 @@ test('a client of the dropped authority counts as expired until it is dismissed'
   await issue('app');
   await force('trustOnly');
   expect(await readReports()).toMatchObject(billingIsLockedOut);
+  expect(await readCertifiedClients()).toMatchObject([{ validWithCommonName: true }, { validWithCommonName: false }]);
   await signCertificates({ dismissClient: { name: 'billing', askedBy: 'operator' } });
   expect(await readReports()).toMatchObject(noLockOut);
 });
