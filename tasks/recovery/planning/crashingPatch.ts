@@ -1,7 +1,7 @@
 /** Keeps a recovery from starting the new cluster with a patch release on which the old members crash. */
 
 import type { RecoveringRecord } from '#model/record/recoveryRecord.ts';
-import { fallBackTo } from '../../../agent/host/errors.ts';
+import { describeError, logIfProgrammingError } from '../../../agent/host/errors.ts';
 import { readUpgrade } from '../../aws/record.ts';
 import { requireObtainable } from '../../shared/storeRelease.ts';
 import { listPatches } from '../../upgrade/decide/revival.ts';
@@ -10,13 +10,27 @@ import type { ClusterFacts } from '../cluster/readCluster.ts';
 
 type CrashingPatch = RecoveringRecord['crashingPatch'];
 
-/** Returns nothing if the release before the patch is not available: the cluster is down, and must not depend on it. */
-export async function readCrashingPatch({ reports, serving }: ClusterFacts): Promise<CrashingPatch> {
-  if (serving.verdict === 'yes') return undefined;
+/**
+ * Returns only a warning if the release before the patch is not available: the cluster is down, and must not depend on it.
+ * @param recorded by the recovery that this one continues
+ */
+export async function readCrashingPatch(
+  { reports, serving }: Pick<ClusterFacts, 'reports' | 'serving'>,
+  recorded: CrashingPatch,
+): Promise<{ readonly crashingPatch: CrashingPatch; readonly patchWarnings: readonly string[] }> {
+  const unchanged = { crashingPatch: recorded, patchWarnings: [] };
+  if (serving.verdict === 'yes') return unchanged;
   const patch = listPatches(await readUpgrade()).find(({ to }) => reports.some((report) => crashesOn(to, report)));
-  if (patch === undefined) return undefined;
+  if (patch === undefined) return unchanged;
   const { from, to } = patch;
-  return requireObtainable([from]).then(() => ({ from, to }), fallBackTo(undefined));
+  try {
+    await requireObtainable([from]);
+    return { crashingPatch: { from, to }, patchWarnings: [] };
+  } catch (error) {
+    logIfProgrammingError(error);
+    const warning = `the new cluster starts with etcd ${to}, on which the old members crash, because ${from} is not available: ${describeError(error)}`;
+    return recorded === undefined ? { ...unchanged, patchWarnings: [warning] } : unchanged;
+  }
 }
 
 /** Returns the release that starts with the data that a release has written. */

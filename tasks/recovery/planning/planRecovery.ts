@@ -76,7 +76,7 @@ async function buildPlan(
   if (refusals.length > 0)
     throw new Fault('PreflightFailed', `cluster ${cluster} was not changed: ${refusals.join('; ')}`);
 
-  const crashingPatch = (await readCrashingPatch(clusterFacts)) ?? continued?.crashingPatch;
+  const { crashingPatch, patchWarnings } = await readCrashingPatch(clusterFacts, continued?.crashingPatch);
   // The releases are stored now, because the old members are terminated before a new one downloads its release.
   if (!isChosen) await provideReleases([...(await listNeededReleases(facts, crashingPatch))], request);
 
@@ -96,6 +96,7 @@ async function buildPlan(
       : []),
     ...((from === null && archived?.warnings) || []),
     ...(tested.warnings ?? []),
+    ...patchWarnings,
     ...replayWarnings,
     ...(auth?.warnings ?? []),
     ...space.warnings,
