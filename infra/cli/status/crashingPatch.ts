@@ -29,13 +29,13 @@ function listWaysBack(patch: CrashingPatch, { silence }: StatusFacts): readonly 
   return listWaysOfSilence({ ...silence, repairable: [] }).filter(({ kind }) => kind === 'recover');
 }
 
-/** Returns the way back if the lock is free, or its first step if the halt of another operation blocks it in an outage. */
+/** Returns the way back if the lock is free, or its first step if the halt of another operation blocks it. */
 export function findReturnWays(facts: StatusFacts): readonly WayOut[] {
   const { holder, purpose } = facts.lock ?? {};
   const patch = findSuspectedPatch(facts);
   if (patch === null) return [];
   if (holder === undefined) return listWaysBack(patch, facts);
-  if (!facts.holderEnded || purpose === 'RollingUpgrade' || purpose === 'RecoverCluster' || isServing(facts)) return [];
+  if (!facts.holderEnded || purpose === 'RollingUpgrade' || purpose === 'RecoverCluster') return [];
   return [buildUnlock(`let the crashing members return to etcd ${patch.from} afterwards`)];
 }
 
@@ -47,8 +47,8 @@ export function withWayBack(problems: readonly Problem[], facts: StatusFacts): r
   const halt = problems.find(({ heading }) => heading === 'upgrade-halted');
   if (halt !== undefined) return [halt, ...problems.filter((problem) => problem !== halt)];
   const isReturning = lock?.purpose === 'RollingUpgrade' && !holderEnded && upgrade?.to === patch.from;
-  // While the cluster serves, an operation has the time to end in order.
-  if (isReturning || (lock?.holder !== undefined && isServing(facts))) return problems;
+  // While the cluster serves, a running operation has the time to end in order.
+  if (isReturning || (lock?.holder !== undefined && !holderEnded && isServing(facts))) return problems;
   const ways = listWaysBack(patch, facts);
   const sentences = [
     `etcd ${patch.to}, which an upgrade has installed, exits repeatedly on ${patch.members.join(', ')}`,

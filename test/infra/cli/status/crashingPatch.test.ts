@@ -48,8 +48,11 @@ test.each<[number, string, Partial<StatusFacts>, object | undefined]>([
   expect([advised?.input, findWaysOut(facts)[0]?.input]).toEqual([input, input]);
 });
 
-test('in an outage, the way back begins with the lock of another operation, and has each command once', () => {
-  const facts = letCrash(3, haltedRotation);
-  expect(problemsOf(facts)[0]?.text).toMatch(/unlock.*RollingUpgrade/);
-  expect(findWaysOut(facts).map(({ machine }) => machine)).toEqual([null, 'RotateInstances']);
-});
+test.each([1, 3])(
+  'if %i members crash, the way back begins with the lock of a halted operation, and has each command once',
+  (count) => {
+    const facts = letCrash(count, haltedRotation);
+    expect(problemsOf(facts)[0]?.text).toMatch(/unlock.*RollingUpgrade/);
+    expect(findWaysOut(facts).map(({ machine }) => machine)).toEqual([null, 'RotateInstances']);
+  },
+);
