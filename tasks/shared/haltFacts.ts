@@ -32,27 +32,32 @@ import type { Explanation } from './tasks.ts';
 const readWithinMs = 5_000;
 const adviseWithinMs = 3 * readWithinMs;
 
+type AlarmFacts = Pick<HaltFacts, 'firing' | 'hasUnreadAlarms'>;
+const quietAlarms: AlarmFacts = { firing: [] };
+const unreadAlarms: AlarmFacts = { firing: [], hasUnreadAlarms: true };
+
 /** Returns undefined if the read fails or is late. */
 export function readInTime<Fact>(read: Promise<Fact>, withinMs = readWithinMs): Promise<Fact | undefined> {
   return Promise.race([read, sleep(withinMs, undefined, { ref: false })]).catch(fallBackTo(undefined));
 }
 
 export async function readHaltFacts(lock: LockRecord, execution: string): Promise<HaltFacts> {
-  const [upgrade, regionChange, members, firing = [], adoption, trustedGenerations, operation] = await Promise.all([
-    readUpgrade(),
-    readRegionChange(),
-    readMembers(execution),
-    lock.purpose === 'RollingUpgrade' ? readInTime(readFiring()) : [],
-    lock.purpose === 'AdoptCluster' ? readAdoption() : null,
-    lock.purpose === 'RotateCertificateAuthority' ? readInTime(readTrustedGenerations()) : undefined,
-    readInTime(readHaltedOperation(lock)),
-  ]);
+  const [upgrade, regionChange, members, alarms = unreadAlarms, adoption, trustedGenerations, operation] =
+    await Promise.all([
+      readUpgrade(),
+      readRegionChange(),
+      readMembers(execution),
+      lock.purpose === 'RollingUpgrade' ? readInTime(readAlarms()) : quietAlarms,
+      lock.purpose === 'AdoptCluster' ? readAdoption() : null,
+      lock.purpose === 'RotateCertificateAuthority' ? readInTime(readTrustedGenerations()) : undefined,
+      readInTime(readHaltedOperation(lock)),
+    ]);
   return {
     lock,
     upgrade,
     regionChange,
     ...members,
-    firing,
+    ...alarms,
     adoption: adoption?.phase,
     trustedGenerations,
     ...operation,
@@ -101,9 +106,11 @@ async function describeInTime(instanceId: string, execution: string): Promise<Me
   return report ?? { instanceId, description: null, problem: 'its answer is late' };
 }
 
-async function readFiring(): Promise<readonly string[]> {
+async function readAlarms(): Promise<AlarmFacts> {
   const gate = (await readSettings())?.alarmGate;
-  return gate === undefined ? [] : (await readAlarmStates(gate.alarms)).firing;
+  if (gate === undefined) return quietAlarms;
+  const { firing, unknown } = await readAlarmStates(gate.alarms);
+  return { firing, hasUnreadAlarms: unknown !== null };
 }
 
 interface PlanInput {

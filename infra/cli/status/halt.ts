@@ -118,6 +118,7 @@ function listOtherWays(facts: StatusFacts): readonly WayOut[] {
     silence: facts.silence,
     mayServeUnseen: mayServeUnseen(facts),
     firing,
+    hasUnreadAlarms: upgradeAlarms?.unknown != null,
     adoption,
     trustedGenerations,
     ...halted,

@@ -1,7 +1,13 @@
 /** The ways out of a halted adoption, by the rules of its plan. Pure. */
 
 import { type AdoptionRecord, hasReached } from '#model/record/adoption.ts';
-import { buildAbandonment, type HaltFacts, omitFields, type WayOut } from '../../shared/decide/wayOut.ts';
+import {
+  buildAbandonment,
+  type HaltFacts,
+  omitFields,
+  remarkOnUnreadInput,
+  type WayOut,
+} from '../../shared/decide/wayOut.ts';
 import type { AdoptionRequest } from '../tasks.ts';
 import { whyActionIsRefused } from './adoptionPhases.ts';
 
@@ -32,5 +38,5 @@ export function listWaysOfAdoption(facts: HaltFacts): readonly WayOut[] {
   // The record keeps the choice of `emptyGroup`.
   const input = { action: 'resume', ...omitFields(haltedInput, 'action', 'confirm', 'emptyGroup') };
   const goal = hasReached(adoption, 'removing') ? 'complete the confirmed adoption' : 'continue up to the confirmation';
-  return [{ kind: 'resume', machine, input, goal }, ...back, abandon];
+  return [{ kind: 'resume', machine, input, goal, ...remarkOnUnreadInput(facts) }, ...back, abandon];
 }

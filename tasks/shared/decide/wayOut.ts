@@ -41,6 +41,8 @@ export interface HaltFacts extends HaltedOperation {
   readonly reports: readonly MemberReport[];
   /** Those of `upgradeAlarms` that are known to fire. */
   readonly firing: readonly string[];
+  /** Whether the state of some of `upgradeAlarms` is unknown. */
+  readonly hasUnreadAlarms?: boolean;
   /** Absent: all regions answer. */
   readonly silence?: Silence | undefined;
   /** Whether a cluster in several regions may serve behind a cut link, with voters whose agents did not answer. */
@@ -84,6 +86,12 @@ export function buildAbandonment(machine: WayOut['machine']): WayOut {
 /** For the machines without the action `abandon`. */
 export function buildUnlock(goal: string): WayOut {
   return { kind: 'abandon', machine: null, input: {}, goal };
+}
+
+/** For a way whose direction depends on the input of the halted execution. Returns no remark if that is known. */
+export function remarkOnUnreadInput({ haltedInput }: HaltedOperation): Pick<WayOut, 'remark'> {
+  const remark = 'Check the input of the halted execution first: it could not be read, and may have been a rollback';
+  return haltedInput === undefined ? { remark } : {};
 }
 
 export function omitFields(input: WayOut['input'], ...omitted: readonly string[]): WayOut['input'] {

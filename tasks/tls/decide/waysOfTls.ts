@@ -2,7 +2,13 @@
 
 import type { TransportMode } from '#model/record/start.ts';
 import { foreignNames, listVoters } from '../../shared/decide/memberReports.ts';
-import { buildAbandonment, type HaltFacts, omitFields, type WayOut } from '../../shared/decide/wayOut.ts';
+import {
+  buildAbandonment,
+  type HaltFacts,
+  omitFields,
+  remarkOnUnreadInput,
+  type WayOut,
+} from '../../shared/decide/wayOut.ts';
 
 const transportTexts: Readonly<Record<TransportMode, string>> = {
   plain: 'plain HTTP',
@@ -43,7 +49,14 @@ export function listWaysOfAuthorityRotation(facts: HaltFacts): readonly WayOut[]
   const back: WayOut = { kind: 'back', machine, input: { action: 'rollBack', ...input }, goal };
   if (haltedInput.action === 'rollBack') return [{ ...back, ...wait }, abandon];
 
-  const resume: WayOut = { kind: 'resume', machine, input, goal: 'continue to the new authority', ...wait };
+  const resume: WayOut = {
+    kind: 'resume',
+    machine,
+    input,
+    goal: 'continue to the new authority',
+    ...wait,
+    ...remarkOnUnreadInput(facts),
+  };
   if (trustedGenerations === undefined) return [resume, { ...back, goal: `${goal}, if it is still trusted` }, abandon];
   return new Set(trustedGenerations).size > 1 ? [resume, back, abandon] : [resume, abandon];
 }

@@ -32,12 +32,13 @@ function listWaysOfRecord(facts: HaltFacts): readonly WayOut[] {
   if (leavesCrashingRelease(upgrade))
     return crashesOnNewRelease(upgrade, facts) ? [abandon, resume] : [resume, abandon];
   const back = chooseWayBack(upgrade, reports);
-  if (back === null) return isAfterAlarm(upgrade, facts) ? [abandon, resume] : [resume, abandon];
+  const isHeldByAlarm = isAfterAlarm(upgrade, facts) || awaitsAlarms(upgrade, facts);
+  if (back === null) return isHeldByAlarm ? [abandon, resume] : [resume, abandon];
   if (upgrade.current?.back)
     return back.input.action === 'rollBack'
       ? [{ ...back, isSameAsRedrive }, abandon]
       : [back, { ...resume, isSameAsRedrive: false }, abandon];
-  if (isAfterAlarm(upgrade, facts) || (back.input.action === 'rollBack' && crashesOnNewRelease(upgrade, facts)))
+  if (isHeldByAlarm || (back.input.action === 'rollBack' && crashesOnNewRelease(upgrade, facts)))
     return [back, resume, abandon];
   return hasChangedCluster(upgrade, reports) ? [resume, back, abandon] : [resume, abandon];
 }
@@ -69,6 +70,11 @@ function isAfterAlarm({ bakeSeconds, hasAlarmFired }: UpgradeRecord, { lock, fir
   return lock.alarmHalt !== undefined || hasAlarmFired === true || (firing.length > 0 && bakeSeconds !== undefined);
 }
 
+/** The plan of a resumption refuses an alarm that it cannot read. */
+function awaitsAlarms({ bakeSeconds }: UpgradeRecord, { hasUnreadAlarms }: HaltFacts): boolean {
+  return hasUnreadAlarms === true && bakeSeconds !== undefined;
+}
+
 function crashesOnNewRelease({ current }: UpgradeRecord, { reports }: HaltFacts): boolean {
   return reports.some((report) => crashesOn(current?.to, report));
 }
@@ -81,6 +87,7 @@ function buildResumption(upgrade: UpgradeRecord, facts: HaltFacts): WayOut {
   const isGated = facts.firing.length > 0 && compareVersions(to, from) > 0;
   if (isAfterAlarm(upgrade, facts) || (isGated && current?.back))
     return { ...way, goal: `${way.goal} after the alarm has ended, if etcd is not its cause` };
+  if (awaitsAlarms(upgrade, facts)) return { ...way, goal: `${way.goal} once the alarms can be read` };
   if (!isGated) return way;
   return { ...way, input: { ...way.input, ignoreAlarms: true }, goal: `${way.goal} without the alarms, as before` };
 }

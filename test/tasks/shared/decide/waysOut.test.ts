@@ -200,6 +200,27 @@ test.each(['RollingUpgrade', 'RotateInstances', 'MultiregionMigration'])(
   },
 );
 
+test.each([
+  ['noo', 300, 'back'],
+  ['ooo', 300, 'abandon'],
+  ['noo', undefined, 'resume'],
+])(
+  'with the members %s, the bake time %s and an unreadable alarm, the first way is %s',
+  (members, bakeSeconds, kind) => {
+    const facts = halt(patch, members, { upgrade: { bakeSeconds } });
+    expect(listWaysOut({ ...facts, hasUnreadAlarms: true })[0]?.kind).toBe(kind);
+  },
+);
+
+test.each(['RotateCertificateAuthority', 'AdoptCluster'])(
+  'the advice to continue %s warns if the halted input is unknown',
+  (purpose) => {
+    const facts = { ...halt(minor, 'ooo', { lock: { purpose } }), adoption: 'joining' } as const;
+    expect(listWaysOut(facts)[0]?.remark).toMatch(/may have been a rollback/);
+    expect(listWaysOut({ ...facts, haltedInput: {} })[0]?.remark).toBeUndefined();
+  },
+);
+
 test('the plan of a rollback from 3.0 does not take a silent member for an old one', () => {
   const { surveys, lock, upgrade } = halt(toThree, 'soo');
   const request = upgradeInput.read({ action: 'rollBack' });
