@@ -1,7 +1,7 @@
 import { defaultTiming } from '#model/process/timing.ts';
 import type { RegionChangeRecord } from '#model/record/record.ts';
 import { readGroups } from '../aws/group.ts';
-import { audit, readTiming } from '../aws/record.ts';
+import { audit, readSettings, readTiming } from '../aws/record.ts';
 import { regions } from '../aws/regions.ts';
 import type { Handler } from '../operations.ts';
 import { withSummary } from '../shared/decide/withSummary.ts';
@@ -29,7 +29,9 @@ export const handler: Handler<'finishRegionChange'> = async (input) => {
   const timing = { roundTripMs, electionTimeoutMs, heartbeatIntervalMs };
   const ended = await endRegionChange(record, execution, 'ended');
   const change = { ...record, layout, regions: listedRegions() };
-  const next = record.givesUp ? listStepsAfterGivingUp(change) : listNextSteps(change);
+  const next = record.givesUp
+    ? listStepsAfterGivingUp(change, (await readSettings())?.copyRegion)
+    : listNextSteps(change);
   const report = { ...ended, layout, abandoned: false, timing, done: steps, next, ...zones };
   return withSummary(report, summarizeResult(report));
 };

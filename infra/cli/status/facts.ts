@@ -45,6 +45,8 @@ export interface StatusFacts {
     readonly reason: string;
     /** Absent for the home region, and for a refusal or a missing group. */
     readonly isUnreachable?: true;
+    /** Its Auto Scaling answers, but neither EC2 nor any agent does. */
+    readonly isWithoutEc2?: true;
   }[];
   /** The cluster without the unreachable regions. Absent if there are none, or DynamoDB does not answer. */
   readonly silence?: Silence | undefined;
@@ -54,6 +56,8 @@ export interface StatusFacts {
     readonly members: readonly string[];
     /** The desired capacities of the other regions. */
     readonly layout: Layout;
+    /** As in the settings of the record. */
+    readonly copyRegion?: string | undefined;
     /** All deployed ones. */
     readonly regions: readonly ListedRegion[];
   }[];

@@ -26,8 +26,8 @@ const heading = 'region-not-answering';
 
 export function findRegionProblems(facts: StatusFacts): readonly Problem[] {
   const { silent, silence } = facts;
-  const ofSilent = silent.map(({ region, reason }) => [
-    `${region} does not answer for its Auto Scaling group: ${reason}`,
+  const ofSilent = silent.map(({ region, reason, isWithoutEc2 }) => [
+    `${region} does not answer for its ${isWithoutEc2 ? 'instances' : 'Auto Scaling group'}: ${reason}`,
     ...(silence?.regions[0] === region
       ? [describeSilence(silence), ...adviseOnWays(facts, listWaysOfSilence(silence))]
       : describeSilentHome(facts, region)),
@@ -87,8 +87,8 @@ export function warnOfGivenUpRegions(facts: StatusFacts): readonly Warning[] {
   // The new settings need the capacities of all other regions.
   if (lock?.holder !== undefined || group.desired === 0 || silent.length > 0 || listIncomplete(facts).length > 0)
     return [];
-  return givenUp.map(({ region, layout, regions }) => {
-    const steps = listStepsAfterGivingUp({ cluster, second: region, layout, regions });
+  return givenUp.map(({ region, layout, regions, copyRegion }) => {
+    const steps = listStepsAfterGivingUp({ cluster, second: region, layout, regions }, copyRegion);
     return {
       text: `${region} was given up. Unless you add it again, ${steps.join('; ')}`,
       page: `docs/runbook.md#${heading}`,

@@ -35,7 +35,7 @@ import type { DnsStatus, InstanceFacts, StatusFacts } from './facts.ts';
 import { withoutStrays } from './hosts.ts';
 import { readOperation } from './operation.ts';
 import { getDrainedInstance } from './operationWait.ts';
-import { describeInstances, type QueryAgent, readGroups } from './readInstances.ts';
+import { describeInstances, listSilentRegions, type QueryAgent, readGroups } from './readInstances.ts';
 import { readLostRegions } from './readLostRegions.ts';
 import { userTrustOf } from './userTrust.ts';
 
@@ -104,6 +104,7 @@ export async function readStatus(outputs: Outputs, options: StatusOptions = {}):
   const instances = withoutStrays(
     (await Promise.all(found.groups.map((one) => describeInstances(one, queryAgent)))).flat(),
   );
+  const silent = listSilentRegions(found, instances);
   const drained = settings === null ? undefined : await read('DynamoDB', readDrainedInstance, undefined);
   return {
     cluster,
@@ -117,8 +118,8 @@ export async function readStatus(outputs: Outputs, options: StatusOptions = {}):
     },
     ...selectRegions(outputs, settings, regions),
     ...selectIntendedLayout(settings, found.groups),
-    silent: found.silent,
-    ...(await read('DynamoDB', () => readLostRegions(settings, found, instances), {})),
+    silent,
+    ...(await read('DynamoDB', () => readLostRegions(settings, { groups: found.groups, silent }, instances), {})),
     unread: unread(),
     lock,
     holderEnded,

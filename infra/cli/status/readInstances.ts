@@ -1,5 +1,6 @@
 /** Reads the instances of a cluster from Auto Scaling, EC2 and their agents. */
 
+import { regionOfZone } from '#model/rules/regions.ts';
 import type { Description } from '../../../agent/protocol.ts';
 import { listInstances } from '../../../tasks/aws/instances.ts';
 import { noteRegionOf } from '../../../tasks/aws/runCommand.ts';
@@ -8,17 +9,27 @@ import { groupFacts, type RegionGroup, taggedInstances } from './aws.ts';
 import type { InstanceFacts, StatusFacts } from './facts.ts';
 import { isStopped, parseEc2State } from './hosts.ts';
 
+type Silent = StatusFacts['silent'];
+
+interface FoundGroups {
+  readonly groups: readonly RegionGroup[];
+  /** The regions whose Auto Scaling does not answer. */
+  readonly silent: Silent;
+  /** The other regions whose EC2 does not answer. */
+  readonly withoutEc2: Silent;
+}
+
 /** Returns the groups with their detached instances. If Auto Scaling does not answer, the instances come from EC2. */
-export async function readGroups(
-  regions: readonly string[],
-  name: string,
-  cluster: string,
-): Promise<{ readonly groups: readonly RegionGroup[]; readonly silent: StatusFacts['silent'] }> {
+export async function readGroups(regions: readonly string[], name: string, cluster: string): Promise<FoundGroups> {
   const groups: RegionGroup[] = [];
-  const silent: StatusFacts['silent'][number][] = [];
+  const silent: Silent[number][] = [];
+  const withoutEc2: Silent[number][] = [];
   const readGroup = async (region: string) => {
     // In the other order, an instance that is launched between the two requests would seem detached.
-    const tagged = await taggedInstances(region, cluster).catch(() => null);
+    const tagged = await taggedInstances(region, cluster).catch((error: Error) => {
+      if (error instanceof SilentRegion) withoutEc2.push({ region, reason: error.reason, isUnreachable: true });
+      return null;
+    });
     try {
       const group = await groupFacts(region, name);
       const detached = (tagged ?? [])
@@ -35,7 +46,21 @@ export async function readGroups(
     }
   };
   await Promise.all(regions.map(readGroup));
-  return { groups, silent };
+  return {
+    groups,
+    silent,
+    withoutEc2: withoutEc2.filter(({ region }) => silent.every((one) => one.region !== region)),
+  };
+}
+
+/** A region without EC2 is silent too, unless one of its agents answers. No repair or recovery can do without both. */
+export function listSilentRegions({ silent, withoutEc2 }: FoundGroups, instances: readonly InstanceFacts[]): Silent {
+  const hasOnlySilentAgents = (region: string): boolean => {
+    const there = instances.filter(({ zone }) => regionOfZone(zone) === region);
+    return there.length > 0 && there.every(({ agent }) => agent === null);
+  };
+  const unseen = withoutEc2.filter(({ region }) => hasOnlySilentAgents(region));
+  return [...silent, ...unseen.map((one) => ({ ...one, isWithoutEc2: true as const }))];
 }
 
 /** Throws an error if the agent cannot be reached. */

@@ -34,6 +34,7 @@ export async function readLostRegions(
       .map(async ({ region }) => ({
         region,
         layout,
+        copyRegion: settings?.copyRegion,
         regions,
         members: await selectMembersIn([region], listedNames(reports)),
       })),

@@ -24,13 +24,21 @@ export function listNextSteps(change: EndedChange): readonly string[] {
 }
 
 /** The CDK cannot delete stacks that the settings no longer contain. */
-export function listStepsAfterGivingUp(change: EndedChange): readonly string[] {
+export function listStepsAfterGivingUp(change: EndedChange, copyRegion?: string): readonly string[] {
   const { cluster, second, regions } = change;
   const deletions = listStacksOfRegion(cluster, regions, second).map(
     (stack, index) =>
       `${index === 0 ? `once ${second} answers,` : 'then'} delete the stack ${stack.name}: ${formatDeletion(stack)}`,
   );
-  return [`${describeSettingsWithoutSecond(change)}. That closes the security groups to ${second}`, ...deletions];
+  const ofCopy =
+    copyRegion === second
+      ? [`set etcd-appliance.copyRegion to another region, because each deployment begins with the stack in ${second}`]
+      : [];
+  return [
+    ...ofCopy,
+    `${describeSettingsWithoutSecond(change)}. That closes the security groups to ${second}`,
+    ...deletions,
+  ];
 }
 
 function formatDeletion({ name, region }: PlacedStack): string {

@@ -3,7 +3,14 @@
 import { allOfAws } from '../../../infra/local/links/places.ts';
 import type { TestCluster } from './cluster.ts';
 
-const regionalServices = ['autoscaling', 'cloudformation', 'ec2', 'logs', 'monitoring', 'ssm'];
+export const regionalServices: readonly string[] = [
+  'autoscaling',
+  'cloudformation',
+  'ec2',
+  'logs',
+  'monitoring',
+  'ssm',
+];
 const dayMs = 86_400_000;
 
 /** Returns the function that brings the region back. Its instances keep running meanwhile. */
@@ -11,6 +18,7 @@ export async function darkenRegion(
   { localAws }: TestCluster,
   region: string,
   apis: 'fail' | 'hang',
+  silentServices = regionalServices,
 ): Promise<() => Promise<void>> {
   const { links, services } = localAws;
   async function setCuts(cut: boolean): Promise<void> {
@@ -21,7 +29,7 @@ export async function darkenRegion(
     }
   }
   const effect = apis === 'fail' ? ({ kind: 'drop' } as const) : ({ kind: 'delay', delayMs: dayMs } as const);
-  const rules = regionalServices.map((service) => services.disturbances.add({ service, region, ...effect }));
+  const rules = silentServices.map((service) => services.disturbances.add({ service, region, ...effect }));
   await setCuts(true);
   return async () => {
     for (const rule of rules) rule.remove();

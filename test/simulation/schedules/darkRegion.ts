@@ -16,11 +16,11 @@ import { converged, execute, failureOf } from './waits.ts';
 export const [, farRegion] = testRegions;
 
 /** Returns the function that brings the region back. Until `scene.darkRegion` is cleared, no wait expects members there. */
-export function goDark({ scene, random, say }: Occasion): Promise<() => Promise<void>> {
+export function goDark({ scene, random, say }: Occasion, services?: readonly string[]): Promise<() => Promise<void>> {
   const apis = random.pick(['fail', 'hang'] as const);
   say(`${farRegion}, whose APIs ${apis}`);
   Object.assign(scene, { darkRegion: farRegion, struckAtMs: Date.now() });
-  return darkenRegion(scene.cluster, farRegion, apis);
+  return darkenRegion(scene.cluster, farRegion, apis, services);
 }
 
 /** Returns the texts of the problems, the most urgent first. */

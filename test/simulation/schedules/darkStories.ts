@@ -3,10 +3,11 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { runAws } from '../../cluster/support/console.ts';
+import { regionalServices } from '../../cluster/support/darkRegion.ts';
 import { stop } from '../../cluster/support/executions.ts';
 import { publishImage } from '../../cluster/support/maintenance.ts';
 import { itemOf } from '../../cluster/support/record.ts';
-import { gatheredAtHome, spread, startRegionChange } from '../../cluster/support/regionMembers.ts';
+import { cutLink, gatheredAtHome, spread, startRegionChange } from '../../cluster/support/regionMembers.ts';
 import {
   expectChoice,
   expectHarmlessReturn,
@@ -90,6 +91,19 @@ export const regionIsAddedAgain: Story = async (stage) => {
 export const answeringRegionIsGivenUp: Story = async ({ scene }) => {
   assert.equal(await execute(scene, 'MultiregionMigration', givingUp), null);
   await converged(scene);
+};
+
+/** Its member stays healthy, and its agent cannot read that the region was given up. */
+export const onlyEtcdAnswers: Story = async (stage) => {
+  await goDark(occasion(stage, 'regionStaysDark', 0));
+  await cutLink(stage.scene.cluster, false);
+  await followAdviceToFullStrength(stage.scene);
+};
+
+export const onlyAutoScalingAnswers: Story = async (stage) => {
+  const silent = regionalServices.filter((service) => service !== 'autoscaling');
+  await goDark(occasion(stage, 'regionStaysDark', 0), silent);
+  await followAdviceToFullStrength(stage.scene);
 };
 
 export const windowFollowsDarkness: Story = async (stage) => {

@@ -352,6 +352,8 @@ const givenUp = {
   'givenUp/terminating': { ...inTwoRegions(restoreTest), story: darkStories.homeInstanceIsTerminated },
   'givenUp/addedAgain': { ...inTwoRegions(spreading), story: darkStories.regionIsAddedAgain },
   'givenUp/answering': { ...inTwoRegions(restoreTest), story: darkStories.answeringRegionIsGivenUp },
+  'givenUp/onlyEtcd': { ...inTwoRegions(restoreTest), story: darkStories.onlyEtcdAnswers },
+  'givenUp/onlyAutoScaling': { ...inTwoRegions(restoreTest), story: darkStories.onlyAutoScalingAnswers },
   'givenUp/window': {
     ...inTwoRegions({ ...rotation, cluster: patched }),
     machine: 'Maintenance',

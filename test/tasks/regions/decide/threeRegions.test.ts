@@ -182,6 +182,12 @@ describe('the result', () => {
     expect(settingsIn(listNextSteps(change))).toEqual(change.layout);
   });
 
+  test('moves the copy of the archive first if its region was given up', () => {
+    const change = ended(second, { [home]: 3, [second]: 0 });
+    expect(listStepsAfterGivingUp(change, second)[0]).toContain('copyRegion');
+    expect(listStepsAfterGivingUp(change, third).join()).not.toContain('copyRegion');
+  });
+
   test.each([listNextSteps, listStepsAfterGivingUp])('retires a region while another one remains (%#)', (list) => {
     const steps = list(ended(second, { [home]: 2, [second]: 0, [third]: 1 }));
     expect(settingsIn(steps)).toEqual([
