@@ -98,19 +98,25 @@ export async function reportRegionChange(
 
 /** Measures 1 + 1 + 1, and the migration to it from 2 + 1. */
 export async function reportThreeRegions(rounds: number, etcd: string, roundTripMs: number): Promise<void> {
-  const cluster = await createdCluster({ members: [1, 1, 1], etcd, tls: true, roundTripMs });
   const results: Record<string, OperationResult[]> = {};
   const note = (what: string, result: OperationResult): void => {
     printResult([what], result);
     results[what] = [...(results[what] ?? []), result];
   };
-  try {
-    await reportCostOfAgents(cluster, rounds, etcd);
-    printHeader(['1 + 1 + 1', ...resultColumns]);
-    for (let round = 0; round < rounds; round++)
-      for (const region of threeTestRegions) note(`loss of ${region}`, await measureLoss(cluster, region, etcd));
-  } finally {
-    await cluster.close();
+  // After a few moves of the leadership, the agents wait for a while before they bring it home again. So each round has
+  // a new cluster, which loses its home last.
+  for (let round = 0; round < rounds; round++) {
+    const cluster = await createdCluster({ members: [1, 1, 1], etcd, tls: true, roundTripMs });
+    try {
+      if (round === 0) {
+        await reportCostOfAgents(cluster, rounds, etcd);
+        printHeader(['1 + 1 + 1', ...resultColumns]);
+      }
+      for (const region of threeTestRegions.toReversed())
+        note(`loss of ${region}`, await measureLoss(cluster, region, etcd));
+    } finally {
+      await cluster.close();
+    }
   }
   const input = { ...spread(1, 1), addRegion: threeTestRegions[2] };
   const start = (fromTwo: TestCluster) => startRegionChange(fromTwo, input);
