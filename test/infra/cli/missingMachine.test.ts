@@ -6,7 +6,7 @@ test.each([
   ['README.md', 'Bootstrap, upgrade and migration'],
   ['docs/two-regions.md', 'Try it on your machine'],
 ])('a local cluster of one region refuses a migration with the commands of %s', (page, heading) => {
-  const commands = recipeOf(heading, page).blockWith('migrate regions').replace('npm start --', 'start');
+  const commands = recipeOf(heading, page).blockWith('.local/regions').replace('npm start --', 'start');
   const refusal = explainMissingMachine('MultiregionMigration', { data: '.local/cluster' });
   for (const command of commands.trim().split('\n')) expect(refusal).toContain(command);
 });
