@@ -63,9 +63,10 @@ function survivesRegion(region: string, voters: readonly NamedVoter[], links: re
   return spareVoters >= 0 && criticalRegions.every(({ name }) => name !== region);
 }
 
-/** Returns the loss of each region in the settings, the home region first. Three are also judged if one is silent. */
+/** Returns the loss of each region in the settings, the home region first. Three are also judged if one is silent or given up. */
 function judgeRegions(facts: StatusFacts, voters: readonly NamedVoter[]): readonly RegionLoss[] {
-  const { regions = [], intended = [] } = facts;
+  const { givenUp, intended = [] } = facts;
+  const regions = givenUp?.[0]?.regions ?? facts.regions ?? [];
   const listed = regions !== 'unknown' && regions.length > 2 ? regions : intended;
   const links = listBrokenLinks(facts.group.instances);
   return listed.map(({ region }) => ({ region, isSurvived: survivesRegion(region, voters, links) }));

@@ -33,6 +33,17 @@ test('the losses are also judged while a region is silent', () => {
   expect(listSurvived({ ...facts, group: { ...group, instances: group.instances.slice(0, 2) } })).toEqual([third]);
 });
 
+test('after a region is given up, the losses of the two others are still judged', () => {
+  const { intended: _, ...facts } = inRegions([2, 0, 1]);
+  const regions = regionNames.map((region, entry) => ({ region, entry }));
+  const layout = [
+    { region: home, members: 2 },
+    { region: third, members: 1 },
+  ];
+  const givenUp = [{ region: second, members: [], layout, regions }];
+  expect(describeSurvival({ ...facts, regions: layout, givenUp })).toMatch(new RegExp(`${home}: no.*${third}: yes`));
+});
+
 test.each([
   [[1, 1, 1], { 2: ['3'], 3: ['2'] }, 0],
   [[2, 2, 1], { 3: ['5'], 4: ['5'], 5: ['3', '4'] }, 1],
