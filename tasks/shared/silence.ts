@@ -6,7 +6,7 @@ import { readGroup } from '../aws/group.ts';
 import { read, readActiveRegions, readLogEnd, readSettings } from '../aws/record.ts';
 import { listVoters, type MemberReport } from './decide/memberReports.ts';
 import {
-  chooseHomeMembers,
+  chooseRemainder,
   countSpareVoters,
   listRepairable,
   type MemberList,
@@ -88,9 +88,9 @@ export async function readSilence(
     spareVoters: countSpareVoters(reports),
     mayBeQuorum: await mayRegionsBeQuorum(regions, reports),
     repairable: listRepairable(reports),
-    homeMembers: chooseHomeMembers(
+    ...chooseRemainder(
       roundToClusterSize(voters.length),
-      remaining.reduce((sum, { desiredCapacity }) => sum + desiredCapacity, 0),
+      remaining.map(({ region, desiredCapacity }) => ({ region, members: desiredCapacity })),
     ),
   };
 }

@@ -10,7 +10,7 @@ import {
 } from '../../../tasks/regions/decide/regionLayout.ts';
 import {
   buildGivingUp,
-  chooseHomeMembers,
+  chooseRemainder,
   countSpareVoters,
   describeSilence,
   listWaysOfSilence,
@@ -79,7 +79,7 @@ function listIncomplete({ givenUp = [], lock, group }: StatusFacts): readonly Gi
 function buildCompletion({ region, layout }: GivenUpRegion): WayOut {
   const desired = sumMembers(listCounts(layout));
   const size = desired % 2 === 0 ? desired + 1 : desired;
-  return buildGivingUp(region, chooseHomeMembers(size, sumMembers(listCounts(layout.slice(1)))));
+  return buildGivingUp(region, chooseRemainder(size, layout.slice(1)));
 }
 
 export function warnOfGivenUpRegions(facts: StatusFacts): readonly Warning[] {

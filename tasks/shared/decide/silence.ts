@@ -2,9 +2,11 @@
 
 import { silenceAdvice } from '#model/reports/faults.ts';
 import { quorum } from '#model/rules/membership.ts';
+import { listCounts, mostMembers, sumMembers } from '../../regions/decide/regionLayout.ts';
+import type { Layout } from '../../regions/tasks.ts';
 import { lacksLeader } from './lostQuorum.ts';
 import { listVoters, type MemberReport } from './memberReports.ts';
-import type { Silence, WayOut } from './wayOut.ts';
+import type { Remainder, Silence, WayOut } from './wayOut.ts';
 import { formatWays } from './wayOut.ts';
 
 /**
@@ -49,32 +51,39 @@ export function maySilentBeQuorum(lists: readonly MemberList[], silentNames: rea
 /** Returns the size of a cluster with this many voters, one of which an operation may have added. */
 export const roundToClusterSize = (voters: number): number => Math.max(3, voters % 2 === 0 ? voters - 1 : voters);
 
-/**
- * Returns the members at home after a region is given up: enough for this size, and for a quorum at home.
- * @param remaining members in the other region that stays
- */
-export const chooseHomeMembers = (size: number, remaining: number): number => Math.max(size - remaining, remaining + 1);
+/** With more members in the region that stays, a quorum at home would make the cluster too large. */
+const mostRemaining = Math.floor(mostMembers / 2);
 
-export function buildGivingUp(region: string, homeMembers: number): WayOut {
+/**
+ * Chooses the members at home after a region is given up: enough for this size, and for a quorum at home.
+ * @param remaining the desired capacity of the other region that stays, if there is one
+ */
+export function chooseRemainder(size: number, remaining: Layout): Remainder {
+  const staying = Math.min(sumMembers(listCounts(remaining)), mostRemaining);
+  const crowded = remaining.find(({ members }) => members > mostRemaining);
+  return {
+    homeMembers: Math.max(Math.min(size, mostMembers) - staying, staying + 1),
+    ...(crowded && { crowdedRegion: crowded.region }),
+  };
+}
+
+export function buildGivingUp(region: string, { homeMembers, crowdedRegion }: Remainder): WayOut {
+  const remark = `First lower the desired capacity of the Auto Scaling group in ${crowdedRegion} to ${mostRemaining}, and wait until its surplus member has left`;
   return {
     kind: 'abandon',
     machine: 'MultiregionMigration',
     input: { leaveRegion: region, giveUp: true, homeMembers },
     goal: `give up ${region}, and continue with ${homeMembers} members in the home region`,
+    ...(crowdedRegion !== undefined && { remark }),
   };
 }
 
 /** Returns the ways that do not wait for the regions. One execution gives up one region, and needs all others. */
-export function listWaysOfSilence({
-  regions,
-  spareVoters,
-  mayBeQuorum,
-  repairable,
-  homeMembers,
-}: Silence): readonly WayOut[] {
+export function listWaysOfSilence(silence: Silence): readonly WayOut[] {
+  const { regions, spareVoters, mayBeQuorum, repairable } = silence;
   const [region, ...others] = regions;
   if (region === undefined || others.length > 0) return [];
-  if (spareVoters !== null) return spareVoters < 0 ? [] : [buildGivingUp(region, homeMembers)];
+  if (spareVoters !== null) return spareVoters < 0 ? [] : [buildGivingUp(region, silence)];
   if (mayBeQuorum || repairable.length > 0) return [];
   const goal = `plan a recovery that gives up ${region}`;
   return [{ kind: 'recover', machine: 'RecoverCluster', input: { giveUpRegion: region, dryRun: true }, goal }];

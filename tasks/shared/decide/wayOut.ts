@@ -19,8 +19,16 @@ export interface HaltedOperation {
   };
 }
 
+/** How the cluster can continue once a region is given up. */
+export interface Remainder {
+  /** With this many members in the home region, the cluster has its size again. */
+  readonly homeMembers: number;
+  /** The region that stays, if it has to lose a member first. A halted rotation leaves one more than usual. */
+  readonly crowdedRegion?: string;
+}
+
 /** The cluster without the regions that do not answer (silence.ts). */
-export interface Silence {
+export interface Silence extends Remainder {
   readonly regions: readonly string[];
   /** As `countSpareVoters`. */
   readonly spareVoters: number | null;
@@ -28,8 +36,6 @@ export interface Silence {
   readonly mayBeQuorum: boolean;
   /** As `listRepairable`. */
   readonly repairable: readonly string[];
-  /** With this many members in the home region, the cluster has its size again. */
-  readonly homeMembers: number;
 }
 
 export interface HaltFacts extends HaltedOperation {

@@ -2,6 +2,7 @@
  * A cluster in three regions gives up a dark one, and follows only printed advice. A client writes throughout. Each
  * test continues the one before.
  */
+import { AutoScalingClient, SetDesiredCapacityCommand } from '@aws-sdk/client-auto-scaling';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
 import { problemsOf } from '../../../infra/cli/status/problems.ts';
@@ -12,6 +13,7 @@ import {
   createdCluster,
   eventually,
   prepareTestCluster,
+  sdkOptions,
   succeeds,
   type TestCluster,
   threeTestRegions,
@@ -49,6 +51,12 @@ async function giveUpAsAdvised(region: string, apis: 'fail' | 'hang'): Promise<v
   expect(input).toMatchObject({ leaveRegion: region, giveUp: true });
   givenUp = await readReport(changeRegions(cluster, input));
   await awaitNoProblem();
+}
+
+async function setCapacity(region: string, DesiredCapacity: number): Promise<void> {
+  const client = new AutoScalingClient(sdkOptions(cluster.localAws, region));
+  const command = new SetDesiredCapacityCommand({ AutoScalingGroupName: cluster.outputs.GroupName, DesiredCapacity });
+  await client.send(command).finally(() => client.destroy());
 }
 
 async function deployRegions(regions: unknown): Promise<void> {
@@ -127,4 +135,19 @@ test('2 + 1 replaces its dark region, whose entry keeps its place while its stac
   await deployRegions([atHome, retired, added]);
   const { summary } = await readReport(changeRegions(cluster, adding(third, 2, 1)));
   expect(summary).toContain(`2 members in ${home} and 1 in ${third}`);
+});
+
+test('1 + 3 + 3 gives up a region while the other far one has the surplus member of a rotation', async () => {
+  await cluster.close();
+  cluster = await createdCluster({ members: [1, 3, 3], etcd, roundTripMs: 25 });
+  await setCapacity(second, 4);
+  await within(180_000, 'the surplus member', async () => (await membersByRegion(cluster))[1]?.length === 4);
+  await darkenRegion(cluster, third, 'fail');
+  const advice = await eventually('advice', async () => (await readProblems()).find((text) => /giveUp/.test(text)));
+  const [, region = '', capacity] = /lower the desired capacity .* in (\S+) to (\d)/.exec(advice) ?? [];
+  expect(region).toBe(second);
+  await setCapacity(region, Number(capacity));
+  await within(180_000, 'three members', async () => (await membersByRegion(cluster))[1]?.length === 3);
+  await succeeds(changeRegions(cluster, listAdvisedStarts(advice)[0]?.input ?? {}));
+  await expectPlaced(cluster, [4, 3, 0]);
 });

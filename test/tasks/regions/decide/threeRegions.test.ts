@@ -16,7 +16,7 @@ import { describeLayouts, summarizePlan } from '../../../../tasks/regions/decide
 import type { RegionChangePlan } from '../../../../tasks/regions/tasks.ts';
 import type { GroupState } from '../../../../tasks/shared/decide/group.ts';
 import { parseListedRegions } from '../../../../tasks/shared/decide/regionStacks.ts';
-import { chooseHomeMembers } from '../../../../tasks/shared/decide/silence.ts';
+import { chooseRemainder } from '../../../../tasks/shared/decide/silence.ts';
 import { partly } from '../../../partly.ts';
 import { changeRecord, groupIn } from './regionFacts.ts';
 
@@ -139,7 +139,8 @@ describe('the plan', () => {
     const givenUpMembers = all.flatMap(({ region, instances }) =>
       region === dark ? instances.map(({ instanceId }) => instanceId) : [],
     );
-    const homeMembers = chooseHomeMembers(size % 2 === 0 ? size - 1 : size, groups[1]?.desiredCapacity ?? 0);
+    const remaining = groups.slice(1).map(({ region, desiredCapacity }) => ({ region, members: desiredCapacity }));
+    const { homeMembers } = chooseRemainder(size % 2 === 0 ? size - 1 : size, remaining);
     expect(listStages(plan(layout, { ...leave(dark, homeMembers), giveUp: true }, { groups, givenUpMembers }))).toBe(
       stages,
     );
