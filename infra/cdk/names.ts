@@ -114,12 +114,8 @@ export function hostedZoneParameter(cluster: string): string {
   return `/etcd-appliance/${cluster}/hosted-zone-id`;
 }
 
-/** SSM parameter with the id of a region's VPC, in the home region. */
-export function vpcParameter(cluster: string, region: string): string {
-  return `/etcd-appliance/${cluster}/vpcs/${region}`;
-}
-
 export { outputParameter } from '../../tasks/deploy/decide/outputParameter.ts';
+export { vpcParameter } from '../../tasks/deploy/decide/vpcParameter.ts';
 
 /** State machine in the home region. */
 export function machineName(cluster: string, machine: string): string {

@@ -1,6 +1,7 @@
 /** The preflight's checks of the setting `regions`. */
 import { environment } from '../aws/environment.ts';
 import { findGroup } from '../aws/group.ts';
+import { getParameter } from '../aws/parameters.ts';
 import { readGivenUpRegions, readSettings } from '../aws/record.ts';
 import { unlessSilent } from '../aws/silentRegion.ts';
 import { type ListedRegion, parseListedRegions } from '../shared/decide/regionStacks.ts';
@@ -14,6 +15,7 @@ import {
   whyEntriesMoved,
   whyHomeHasMoved,
 } from './decide/regionsDeployment.ts';
+import { vpcParameter } from './decide/vpcParameter.ts';
 import { isRegionGivenUp } from './operationConflicts.ts';
 import type { CustomResourceEvent } from './respond.ts';
 
@@ -23,8 +25,12 @@ export async function whyNewHomeIsRefused(
   properties: CustomResourceEvent['ResourceProperties'],
 ): Promise<string | null> {
   if (properties.ImportedBucket !== undefined) return null;
-  const far = await readGroupsIn([...parseFarProperties(properties).keys()]);
-  return whyHomeHasMoved(environment('CLUSTER'), region, far);
+  const cluster = environment('CLUSTER');
+  const ofOtherHome: RegionInUse[] = [];
+  // The stack of a far region may be deployed first. It has then published its VPC in its home region.
+  for (const far of await readGroupsIn([...parseFarProperties(properties).keys()]))
+    if ((await getParameter(region, vpcParameter(cluster, far.region))) === null) ofOtherHome.push(far);
+  return whyHomeHasMoved(cluster, region, ofOtherHome);
 }
 
 /**

@@ -8,7 +8,7 @@ import { peerPort } from '#model/dns/addresses.ts';
 import type { AddressProperties } from '../../../tasks/deploy/decide/addressChange.ts';
 import { getFarProperty } from '../../../tasks/deploy/decide/farPreflights.ts';
 import { formatEntries } from '../../../tasks/shared/decide/regionStacks.ts';
-import { bucketName, memberRoleName, outputParameter, tableName } from '../names.ts';
+import { bucketName, memberRoleName, outputParameter, tableName, vpcParameter } from '../names.ts';
 import { allowing, type Grant, joined, onAnything, type Resources } from '../operations/grants.ts';
 import { grantOf } from '../operations/permissions.ts';
 import { adoptionProperty } from '../settings/adoptionSettings.ts';
@@ -116,7 +116,7 @@ export function createPreflight(scope: Stack, props: PreflightProps): Preflight 
       // For tasks/aws/functionSize.ts. Without `iam:PassRole`, the function cannot give itself another role.
       ...(isHome ? [allowing({ actions: ['lambda:UpdateFunctionConfiguration'], resources: [functionArn] })] : []),
       ofNames(scope, names),
-      ...(isHome ? [readingEndpoints(scope, cluster)] : []),
+      ...(isHome ? [readingParameters(scope, settings)] : []),
       ...(isHome ? (settings.regions ?? []).slice(1).map((far) => readingFar(scope, cluster, far)) : []),
       unprotecting(scope, 'cloudformation:ListStackResources'),
     ),
@@ -197,10 +197,17 @@ const readingAccount = joined(
   onAnything('This call applies to a VPC, which is not a resource of Route 53.', 'route53:ListHostedZonesByVPC'),
 );
 
-/** The endpoints show the setting `tls` of a release whose preflight lacks that property. */
-function readingEndpoints(scope: Stack, cluster: string): Grant {
-  const resource = `parameter${outputParameter(cluster, 'ClientEndpoints')}`;
-  return allowing({ actions: ['ssm:GetParameter'], resources: [scope.formatArn({ service: 'ssm', resource })] });
+/**
+ * The endpoints show the setting `tls` of a release whose preflight lacks that property. The VPC of a far region shows
+ * that its stack was deployed for this home region.
+ */
+function readingParameters(scope: Stack, { cluster, regions }: Settings): Grant {
+  const names = [
+    outputParameter(cluster, 'ClientEndpoints'),
+    ...(regions ?? []).slice(1).map(({ region }) => vpcParameter(cluster, region)),
+  ];
+  const resources = names.map((name) => scope.formatArn({ service: 'ssm', resource: `parameter${name}` }));
+  return allowing({ actions: ['ssm:GetParameter'], resources });
 }
 
 function readingVpc(scope: Stack, region: string, resourceName: string): Grant {

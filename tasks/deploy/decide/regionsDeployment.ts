@@ -65,9 +65,9 @@ export function whyEntriesMoved(before: readonly ListedRegion[], wanted: readonl
 }
 
 /**
- * Returns why a new home stack is refused, or null. Members in its far regions belong to a cluster with another home,
- * and would lose their table and their signer with the deployment of their own stack.
- * @param far the existing groups in the far regions
+ * Returns why a new home stack is refused, or null. Members of a cluster with another home would lose their table and
+ * their signer with the deployment of their own stack.
+ * @param far the groups in the far regions that were deployed for another home region
  */
 export function whyHomeHasMoved(cluster: string, home: string, far: readonly RegionInUse[]): string | null {
   const used = far.filter(isInUse).map(({ region }) => region);
