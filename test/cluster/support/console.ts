@@ -3,15 +3,16 @@ import { AutoScaling } from '@aws-sdk/client-auto-scaling';
 import { EC2 } from '@aws-sdk/client-ec2';
 import type { StatusFacts } from '../../../infra/cli/status/facts.ts';
 import { readStatus } from '../../../infra/cli/status/read.ts';
+import { clearAccountCaches } from '../../../tasks/aws/clients.ts';
 import { sdkOptions, type TestCluster } from './cluster.ts';
 import { operatorOf } from './operators.ts';
 
-/**
- * Reads the status in this process, as a simulation needs it. The SDK's clients keep their endpoint, so a test file can
- * use it for only one cluster.
- */
+/** Reads the status in this process, as a simulation needs it. */
 export function readStatusHere({ localAws, outputs }: TestCluster): Promise<StatusFacts> {
   const { accessKeyId, secretAccessKey } = operatorOf(localAws, outputs.ClusterName ?? '');
+  // The SDK's clients keep their endpoint and their credentials.
+  if (process.env.AWS_ACCESS_KEY_ID !== accessKeyId || process.env.AWS_ENDPOINT_URL !== localAws.endpoint)
+    clearAccountCaches();
   Object.assign(process.env, {
     AWS_ENDPOINT_URL: localAws.endpoint,
     AWS_REGION: localAws.context.region,
