@@ -15,10 +15,10 @@ import {
 import { clusterTag } from '../../agent/protocol.ts';
 import type { NetworkUse, OfferedType, Running } from '../deploy/decide/deploymentPreflight.ts';
 import type { Placed } from '../deploy/decide/placementChange.ts';
-import { perRegion } from './clients.ts';
 import { listed } from './pages.ts';
+import { perMemberRegion } from './silentRegion.ts';
 
-const client = perRegion((region) => new EC2Client({ region }));
+const client = perMemberRegion((region) => new EC2Client({ region }));
 
 /**
  * Returns the types that the region offers. The filter ignores unknown types; a request by name would fail for all of

@@ -21,10 +21,10 @@ import {
 } from '@aws-sdk/client-ec2';
 import { clusterTag } from '../../agent/protocol.ts';
 import type { PeeringConnection, RegionNetwork, Route, RouteTable } from '../shared/decide/peering.ts';
-import { perRegion } from './clients.ts';
 import { listed } from './pages.ts';
+import { perMemberRegion } from './silentRegion.ts';
 
-const client = perRegion((region) => new EC2Client({ region }));
+const client = perMemberRegion((region) => new EC2Client({ region }));
 const filter = (Name: string, ...Values: string[]): Filter => ({ Name, Values });
 
 function subnetsBy(region: string, ...Filters: Filter[]): Promise<readonly Subnet[]> {

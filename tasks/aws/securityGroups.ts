@@ -7,12 +7,12 @@ import {
   paginateDescribeSecurityGroups,
 } from '@aws-sdk/client-ec2';
 import type { MemberSecurityGroups, SecurityRule } from '../regions/decide/securityRules.ts';
-import { perRegion } from './clients.ts';
 import type { Placement } from './group.ts';
 import { listInstances } from './instances.ts';
 import { listed } from './pages.ts';
+import { perMemberRegion } from './silentRegion.ts';
 
-const client = perRegion((region) => new EC2Client({ region }));
+const client = perMemberRegion((region) => new EC2Client({ region }));
 
 /** Returns each distinct set of security groups once. A deleted security group admits no traffic. */
 export async function readSecurity(

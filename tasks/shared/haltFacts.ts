@@ -6,6 +6,7 @@ import { Fault } from '#model/reports/faults.ts';
 import { fallBackTo } from '../../agent/host/errors.ts';
 import { readTrustedGenerations } from '../aws/authorityRecord.ts';
 import { readGroup } from '../aws/group.ts';
+import { listClusterInstancesIn } from '../aws/instances.ts';
 import {
   isNeverCreated,
   readActiveRegions,
@@ -16,9 +17,10 @@ import {
   readUpgrade,
 } from '../aws/record.ts';
 import { unlessSilent } from '../aws/silentRegion.ts';
+import { findSuspectedPatch } from '../upgrade/decide/revival.ts';
 import { listLeavingIds, stayingIds } from './decide/group.ts';
 import type { MemberReport } from './decide/memberReports.ts';
-import { addSilence } from './decide/silence.ts';
+import { addSilence, areAllSilent } from './decide/silence.ts';
 import { formatWays, type HaltFacts, type WayOut } from './decide/wayOut.ts';
 import { listWaysOut } from './decide/waysOut.ts';
 import { readHaltedOperation } from './haltedOperation.ts';
@@ -42,7 +44,7 @@ export function readInTime<Fact>(read: Promise<Fact>, withinMs = readWithinMs): 
 }
 
 export async function readHaltFacts(lock: LockRecord, execution: string): Promise<HaltFacts> {
-  const [upgrade, regionChange, members, alarms = unreadAlarms, adoption, trustedGenerations, operation] =
+  const [upgrade, regionChange, { size, ...members }, alarms = unreadAlarms, adoption, trustedGenerations, operation] =
     await Promise.all([
       readUpgrade(),
       readRegionChange(),
@@ -57,6 +59,7 @@ export async function readHaltFacts(lock: LockRecord, execution: string): Promis
     upgrade,
     regionChange,
     ...members,
+    returnsTo: findSuspectedPatch(upgrade, members.reports, size, Date.now())?.from,
     ...alarms,
     adoption: adoption?.phase,
     trustedGenerations,
@@ -64,25 +67,41 @@ export async function readHaltFacts(lock: LockRecord, execution: string): Promis
   };
 }
 
+interface MemberFacts extends Pick<HaltFacts, 'reports' | 'silence' | 'mayServeUnseen'> {
+  /** The desired capacity of the regions that answer. */
+  readonly size: number;
+}
+
 /** A silent region does not delay the queries in the others. */
-async function readMembers(execution: string): Promise<Pick<HaltFacts, 'reports' | 'silence' | 'mayServeUnseen'>> {
+async function readMembers(execution: string): Promise<MemberFacts> {
   const regions = await readActiveRegions();
   const describeAll = (ids: readonly string[]) => Promise.all(ids.map((id) => describeInTime(id, execution)));
   const answers = await Promise.all(
     regions.map(async (region) => {
       const group = await unlessSilent(readGroup(region));
-      return group && { group, reports: await describeAll(stayingIds([group])) };
+      if (group === null) return null;
+      const [reports, lacksEc2] = await Promise.all([
+        describeAll(stayingIds([group])),
+        region !== regions[0] && isEc2Silent(region),
+      ]);
+      const agents = reports.map(({ description }) => description);
+      return lacksEc2 && areAllSilent(agents) ? null : { group, reports };
     }),
   );
   const reports = answers.flatMap((inRegion) => inRegion?.reports ?? []);
   const silent = regions.filter((_, index) => answers[index] === null);
-  const members = { reports, mayServeUnseen: regions.length > 1 && (await mayServeUnseen(silent, reports)) };
+  const size = answers.reduce((sum, inRegion) => sum + (inRegion?.group.desiredCapacity ?? 0), 0);
+  const members = { reports, size, mayServeUnseen: regions.length > 1 && (await mayServeUnseen(silent, reports)) };
   if (silent.length === 0) return members;
   const leaving = await describeAll(listLeavingIds(answers.flatMap((inRegion) => inRegion?.group ?? [])));
   return {
     ...members,
     silence: await readSilence(silent, [...reports, ...leaving.filter(({ description }) => description !== null)]),
   };
+}
+
+async function isEc2Silent(region: string): Promise<boolean> {
+  return (await unlessSilent(listClusterInstancesIn(region)).catch(fallBackTo([]))) === null;
 }
 
 /** Adds the regions that are silent now, because a failure often shows only a consequence, such as a lost heartbeat. */

@@ -155,7 +155,7 @@ export const sharedTasks: Permissions<SharedTasks> = {
   takeLock: [...lockAccess, 'describeDrills'],
   releaseLock: lockAccess,
   storeRelease: ['listReleases', 'storeReleases'],
-  explainFailure: ['readRecord', 'describeGroup'],
+  explainFailure: ['readRecord', 'describeGroup', 'describeInstances'],
   awaitHealthyCluster: [...lockAccess, 'describeGroup', 'sendCommand'],
   halt: ['finishStates'],
   takeLockAgain: lockAccess,

@@ -223,6 +223,7 @@ export const upgradeTasks: Permissions<UpgradeTasks> = {
     'readClientCertificates',
     'readRecord',
     'describeGroup',
+    'describeInstances',
     'sendCommand',
     'describeUpgrades',
     'listReleases',

@@ -1,26 +1,16 @@
 /** Advises the return from a patch release on which members crash. Unlike a recovery, it keeps every write. Pure. */
 
 import type { Problem } from '#model/reports/problems.ts';
-import { dayMs } from '../../../tasks/maintenance/decide/window.ts';
 import { listWaysOfSilence } from '../../../tasks/shared/decide/silence.ts';
-import { buildUnlock, formatWays, type WayOut } from '../../../tasks/shared/decide/wayOut.ts';
-import {
-  buildReturn,
-  type CrashingPatch,
-  findCrashingPatch,
-  isLikelyCause,
-} from '../../../tasks/upgrade/decide/revival.ts';
+import { formatWays, type WayOut } from '../../../tasks/shared/decide/wayOut.ts';
+import { buildReturn, type CrashingPatch, findSuspectedPatch } from '../../../tasks/upgrade/decide/revival.ts';
 import type { StatusFacts } from './facts.ts';
 import { listReports } from './reports.ts';
 
 const isServing = ({ group }: StatusFacts): boolean => group.instances.some(({ agent }) => agent?.answersReads);
 
-function findSuspectedPatch(facts: StatusFacts): CrashingPatch | null {
-  const { upgrade, group, at } = facts;
-  const reports = listReports(facts);
-  const patch = findCrashingPatch(upgrade, reports, group.desired);
-  const isOld = Date.parse(at) - Date.parse(upgrade?.endedAt ?? at) > dayMs;
-  return patch !== null && isLikelyCause(patch, reports, isOld) ? patch : null;
+export function findPatchInStatus(facts: StatusFacts): CrashingPatch | null {
+  return findSuspectedPatch(facts.upgrade, listReports(facts), facts.group.desired, Date.parse(facts.at));
 }
 
 /** An upgrade needs every region. A recovery can give one up, and starts with the old release too. */
@@ -29,20 +19,16 @@ function listWaysBack(patch: CrashingPatch, { silence }: StatusFacts): readonly 
   return listWaysOfSilence({ ...silence, repairable: [] }).filter(({ kind }) => kind === 'recover');
 }
 
-/** Returns the way back if the lock is free, or its first step if the halt of another operation blocks it. */
+/** Returns the way back if the lock is free. During a halt, `listWaysOut` has it. */
 export function findReturnWays(facts: StatusFacts): readonly WayOut[] {
-  const { holder, purpose } = facts.lock ?? {};
-  const patch = findSuspectedPatch(facts);
-  if (patch === null) return [];
-  if (holder === undefined) return listWaysBack(patch, facts);
-  if (!facts.holderEnded || purpose === 'RollingUpgrade' || purpose === 'RecoverCluster') return [];
-  return [buildUnlock(`let the crashing members return to etcd ${patch.from} afterwards`)];
+  const patch = findPatchInStatus(facts);
+  return patch === null || facts.lock?.holder !== undefined ? [] : listWaysBack(patch, facts);
 }
 
 /** Puts the way back before all other problems, some of which advise a recovery. */
 export function withWayBack(problems: readonly Problem[], facts: StatusFacts): readonly Problem[] {
   const { lock, holderEnded, upgrade } = facts;
-  const patch = findSuspectedPatch(facts);
+  const patch = findPatchInStatus(facts);
   if (patch === null || lock?.purpose === 'RecoverCluster') return problems;
   const halt = problems.find(({ heading }) => heading === 'upgrade-halted');
   if (halt !== undefined) return [halt, ...problems.filter((problem) => problem !== halt)];

@@ -11,7 +11,7 @@ import { describeHeldLock, describeStep } from '../../../tasks/shared/decide/hal
 import { canResumeByRedrive } from '../../../tasks/shared/decide/redrive.ts';
 import { formatWays, type WayOut } from '../../../tasks/shared/decide/wayOut.ts';
 import { listWaysOut } from '../../../tasks/shared/decide/waysOut.ts';
-import { findReturnWays } from './crashingPatch.ts';
+import { findPatchInStatus, findReturnWays } from './crashingPatch.ts';
 import type { StatusFacts } from './facts.ts';
 import { listWaysOfRegions } from './lostRegions.ts';
 import { describeLossUnderClosedLock } from './lostUnderLock.ts';
@@ -115,6 +115,7 @@ function listOtherWays(facts: StatusFacts): readonly WayOut[] {
     upgrade,
     regionChange,
     reports,
+    returnsTo: findPatchInStatus(facts)?.from,
     silence: facts.silence,
     mayServeUnseen: mayServeUnseen(facts),
     firing,

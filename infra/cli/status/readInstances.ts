@@ -5,6 +5,7 @@ import type { Description } from '../../../agent/protocol.ts';
 import { listInstances } from '../../../tasks/aws/instances.ts';
 import { noteRegionOf } from '../../../tasks/aws/runCommand.ts';
 import { SilentRegion } from '../../../tasks/aws/silentRegion.ts';
+import { areAllSilent } from '../../../tasks/shared/decide/silence.ts';
 import { groupFacts, type RegionGroup, taggedInstances } from './aws.ts';
 import type { InstanceFacts, StatusFacts } from './facts.ts';
 import { isStopped, parseEc2State } from './hosts.ts';
@@ -53,13 +54,11 @@ export async function readGroups(regions: readonly string[], name: string, clust
   };
 }
 
-/** A region without EC2 is silent too, unless one of its agents answers. No repair or recovery can do without both. */
+/** A region without EC2 is silent too, unless one of its agents answers. */
 export function listSilentRegions({ silent, withoutEc2 }: FoundGroups, instances: readonly InstanceFacts[]): Silent {
-  const hasOnlySilentAgents = (region: string): boolean => {
-    const there = instances.filter(({ zone }) => regionOfZone(zone) === region);
-    return there.length > 0 && there.every(({ agent }) => agent === null);
-  };
-  const unseen = withoutEc2.filter(({ region }) => hasOnlySilentAgents(region));
+  const unseen = withoutEc2.filter(({ region }) =>
+    areAllSilent(instances.filter(({ zone }) => regionOfZone(zone) === region).map(({ agent }) => agent)),
+  );
   return [...silent, ...unseen.map((one) => ({ ...one, isWithoutEc2: true as const }))];
 }
 

@@ -35,6 +35,14 @@ export function listRepairable(reports: readonly MemberReport[]): readonly strin
   return (isPartitioned ? waiting : failing).map(({ instanceId }) => instanceId);
 }
 
+/**
+ * Returns whether a region has agents, and none of them answers. If its EC2 does not answer either, the region counts as
+ * silent, even if its Auto Scaling answers: no repair or recovery can do without both.
+ */
+export function areAllSilent(agents: readonly MemberReport['description'][]): boolean {
+  return agents.length > 0 && agents.every((agent) => agent === null);
+}
+
 export type MemberList = readonly { readonly name: string; readonly isLearner?: boolean }[];
 
 /**

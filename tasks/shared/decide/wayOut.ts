@@ -49,6 +49,8 @@ export interface HaltFacts extends HaltedOperation {
   readonly firing: readonly string[];
   /** Whether the state of some of `upgradeAlarms` is unknown. */
   readonly hasUnreadAlarms?: boolean;
+  /** The release before the patch of `findSuspectedPatch`. Absent: no patch is suspected. */
+  readonly returnsTo?: string | undefined;
   /** Absent: all regions answer. */
   readonly silence?: Silence | undefined;
   /** Whether a cluster in several regions may serve behind a cut link, with voters whose agents did not answer. */

@@ -37,7 +37,14 @@ const waysByMachine: Readonly<Record<string, ListWays>> = {
 export function listWaysOut(facts: HaltFacts): readonly WayOut[] {
   const ways = facts.silence === undefined ? listWaysOfHolder(facts) : listWaysWithoutRegion(facts, facts.silence);
   // A recovery cannot stop the voters that it does not reach, and would leave two clusters.
-  return facts.mayServeUnseen ? ways.filter(({ kind }) => kind !== 'recover') : ways;
+  return withUnlockForReturn(facts.mayServeUnseen ? ways.filter(({ kind }) => kind !== 'recover') : ways, facts);
+}
+
+/** The return from a crashing patch keeps every write, but cannot take over the lock of another operation. */
+function withUnlockForReturn(ways: readonly WayOut[], { lock, returnsTo }: HaltFacts): readonly WayOut[] {
+  if (returnsTo === undefined || lock.purpose === 'RollingUpgrade' || lock.purpose === 'RecoverCluster') return ways;
+  const unlock = buildUnlock(`let the crashing members return to etcd ${returnsTo} afterwards`);
+  return [unlock, ...ways.filter(({ machine }) => machine !== null)];
 }
 
 function listWaysOfHolder(facts: HaltFacts): readonly WayOut[] {

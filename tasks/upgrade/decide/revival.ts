@@ -2,6 +2,7 @@
 
 import type { UpgradeRecord } from '#model/record/record.ts';
 import { compareVersions, parseMinor } from '#model/versions/versions.ts';
+import { dayMs } from '../../maintenance/decide/window.ts';
 import { type ClusterFacts, toReports } from '../../shared/decide/clusterFacts.ts';
 import type { MemberReport } from '../../shared/decide/memberReports.ts';
 import type { WayOut } from '../../shared/decide/wayOut.ts';
@@ -66,6 +67,21 @@ export function findCrashingPatch(
 export function isLikelyCause(patch: CrashingPatch, reports: readonly MemberReport[], isOld = false): boolean {
   const isProven = isOld || !patch.isLastHop;
   return !isProven || patch.members.length > 1 || !reports.some(({ description }) => description?.answersReads);
+}
+
+/**
+ * Returns the patch that members should return from, outside a halt of its own upgrade; null if there is none.
+ * @param size as listMembersToRevive
+ */
+export function findSuspectedPatch(
+  upgrade: UpgradeRecord | null,
+  reports: readonly MemberReport[],
+  size: number,
+  nowMs: number,
+): CrashingPatch | null {
+  const patch = findCrashingPatch(upgrade, reports, size);
+  const isOld = upgrade?.endedAt !== undefined && nowMs - Date.parse(upgrade.endedAt) > dayMs;
+  return patch !== null && isLikelyCause(patch, reports, isOld) ? patch : null;
 }
 
 export function buildReturn({ from }: CrashingPatch): WayOut {

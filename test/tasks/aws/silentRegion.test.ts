@@ -4,10 +4,14 @@ import { beforeEach, expect, test } from '@jest/globals';
 import { readGroups, suspendProcesses, terminateInstance } from '../../../tasks/aws/group.ts';
 import { describeImages } from '../../../tasks/aws/images.ts';
 import { findInstance, terminateWithoutShutdown } from '../../../tasks/aws/instances.ts';
+import { placedInstances } from '../../../tasks/aws/instanceTypes.ts';
+import { deleteRoute } from '../../../tasks/aws/networks.ts';
 import { runDocument } from '../../../tasks/aws/runCommand.ts';
+import { listPortsOfRules } from '../../../tasks/aws/securityGroups.ts';
 import { requireSilentRegion, whyOldClusterMayContinue } from '../../../tasks/recovery/cluster/unfencedRegions.ts';
 import { regionInput } from '../../../tasks/regions/decide/regionRequest.ts';
 import type { MemberReport } from '../../../tasks/shared/decide/memberReports.ts';
+import { readHaltFacts } from '../../../tasks/shared/haltFacts.ts';
 import { stubVariable } from '../../environment.ts';
 import { partly } from '../../partly.ts';
 import { answer, awsError, groupWith, home, recordWith, requests, second, useScriptedAws } from '../scriptedAws.ts';
@@ -39,6 +43,9 @@ test.each<[string, () => Promise<unknown>]>([
   ['TerminateInstanceInAutoScalingGroup', () => terminateInstance(third, 'i-3')],
   ['TerminateInstances', () => terminateWithoutShutdown(third, 'i-3')],
   ['DescribeImages', () => describeImages(third, ['ami-1'])],
+  ['DescribeInstances', () => placedInstances(third, 'etcd')],
+  ['DescribeSecurityGroupRules', () => listPortsOfRules(third, 'sg-1', 'members')],
+  ['DeleteRoute', () => deleteRoute(third, 'rtb-1', '10.0.0.0/24')],
 ])('a failure of %s names the silent region', async (operation, call) => {
   answer({ [operation]: awsError('TimeoutError') });
   await expect(call()).rejects.toThrow(`${third} does not answer`);
@@ -90,3 +97,17 @@ test.each([{ action: 'resume' }, { addRegion: second, homeMembers: 2, secondMemb
     expect(() => regionInput.read({ ...input, giveUp: true })).toThrow(/giveUp.*needs.*leaveRegion/);
   },
 );
+
+test.each([
+  ['TimeoutError', [third]],
+  ['AccessDenied', undefined],
+])('if no agent of a region answers, and its EC2 fails with %s, a halt names %j as silent', async (error, silent) => {
+  answer({
+    DescribeAutoScalingGroups: (_: object, region: string) =>
+      region === third ? groupWith(1, { InstanceId: 'i-3', LifecycleState: 'InService' }) : groupWith(0),
+    DescribeInstances: (_: object, region: string) => (region === third ? awsError(error) : {}),
+    SendCommand: awsError('TimeoutError'),
+  });
+  const { silence } = await readHaltFacts(partly({ purpose: 'RollingUpgrade', token: 1 }), 'explanation');
+  expect(silence?.regions).toEqual(silent);
+});

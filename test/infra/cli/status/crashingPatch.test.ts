@@ -5,6 +5,9 @@ import type { LockRecord, UpgradeRecord } from '#model/record/record.ts';
 import type { StatusFacts } from '../../../../infra/cli/status/facts.ts';
 import { findWaysOut } from '../../../../infra/cli/status/halt.ts';
 import { problemsOf } from '../../../../infra/cli/status/problems.ts';
+import { listReports } from '../../../../infra/cli/status/reports.ts';
+import type { HaltFacts } from '../../../../tasks/shared/decide/wayOut.ts';
+import { listWaysOut } from '../../../../tasks/shared/decide/waysOut.ts';
 import { listAdvisedStarts } from '../../../cluster/support/advisedStarts.ts';
 import { partly } from '../../../partly.ts';
 import { agent, healthy, instance } from './healthy.ts';
@@ -56,3 +59,9 @@ test.each([1, 3])(
     expect(findWaysOut(facts).map(({ machine }) => machine)).toEqual([null, 'RotateInstances']);
   },
 );
+
+test('the cause of a halted rotation also begins with the way back, and not with a recovery', () => {
+  const facts = letCrash(2, haltedRotation);
+  const halt = partly<HaltFacts>({ ...haltedRotation, upgrade: ended, reports: listReports(facts), returnsTo: from });
+  expect(listWaysOut(halt)[0]).toMatchObject({ machine: null, goal: expect.stringContaining(from) });
+});
