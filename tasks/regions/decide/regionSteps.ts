@@ -5,12 +5,13 @@ import type { TimingRecord } from '#model/record/record.ts';
 import { type ClusterFacts, toReports } from '../../shared/decide/clusterFacts.ts';
 import { stayingIds } from '../../shared/decide/group.ts';
 import { estimateMemberSeconds, type MemberSeconds } from '../../shared/decide/memberDuration.ts';
-import type { RegionChangePlan } from '../tasks.ts';
+import type { Layout, RegionChangePlan } from '../tasks.ts';
 import {
   applyMove,
   countToleratedFailures,
   listCounts,
   listMoves,
+  listSurvivals,
   placeMembers,
   selectUsed,
   sumMembers,
@@ -111,7 +112,7 @@ const countInstances = (groups: StepFacts['groups'], name: string): number =>
 
 function describeMoves(change: Change, each: MemberSeconds): readonly PlannedStep[] {
   let current = change.from;
-  return listMoves(change.from, change.to).map((move) => {
+  const steps = listMoves(change.from, change.to).map((move) => {
     // The first member of the second region is the instance that has measured.
     const launch = current[move.where] === 0 ? 0 : each.launch;
     current = applyMove(current, move);
@@ -119,12 +120,31 @@ function describeMoves(change: Change, each: MemberSeconds): readonly PlannedSte
     const layout = placeMembers(current, change);
     const after = `${describeLayout(layout)} members, ${countToleratedFailures(listCounts(layout))} of which may fail.`;
     return move.what === 'add'
-      ? { text: `Add a member in ${region}: ${after}`, seconds: launch + each.join + checkSeconds }
+      ? { layout, text: `Add a member in ${region}: ${after}`, seconds: launch + each.join + checkSeconds }
       : {
+          layout,
           text: `Remove a member in ${region} and terminate its instance: ${after}`,
           seconds: each.drain + checkSeconds,
         };
   });
+  return steps.map(({ layout, text, seconds }, index) => {
+    const exposed = listExposedRegions(layout, change);
+    const next = steps[index + 1];
+    if (next === undefined || exposed.length === 0) return { text, seconds };
+    const warning = `During the next step, for ${describeMinutes(next.seconds)}, the loss of ${listInWords(exposed, 'or')} would stop writes.`;
+    return { text: `${text} ${warning}`, seconds };
+  });
+}
+
+/** Returns the regions that this layout needs, although the cluster survives their loss before and after the change. */
+function listExposedRegions(layout: Layout, change: Change): readonly string[] {
+  const atEnds = [change.from, change.to].flatMap((members) => listCriticalRegions(placeMembers(members, change)));
+  return listCriticalRegions(layout).filter((region) => !atEnds.includes(region));
+}
+
+function listCriticalRegions(layout: Layout): readonly string[] {
+  const survivals = listSurvivals(listCounts(layout));
+  return layout.filter((_, index) => !survivals[index]).map(({ region }) => region);
 }
 
 function describeReturnToDefaults(

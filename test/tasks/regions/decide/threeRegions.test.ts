@@ -70,6 +70,16 @@ describe('the plan', () => {
   });
 
   test.each([
+    ['1+1+1', add(second, 2, 2), [`2 + 1 + 1 ${home}`]],
+    ['2+2+1', add(third, 3, 2), [`3 + 2 + 1 ${home}`]],
+    ['2+1+0', add(third, 1, 1), []],
+    ['1+1+1', leave(third, 2), []],
+  ])('from %s with %j names the time in which a further region is needed: %j', (layout, input, expected) => {
+    const pattern = /(\d \+ \d \+ \d) members.*about \d+ min, the loss of (\S+) would stop writes/;
+    expect(plan(layout, input).steps.flatMap((step) => pattern.exec(step)?.slice(1).join(' ') ?? [])).toEqual(expected);
+  });
+
+  test.each([
     ['3+2+0', add(third, 4, 3), /secondMembers makes 9 members/],
     ['3+0+0', add(second, 2, 2), /and none in eu-north-1, and secondMembers would take the quorum from the home/],
     ['1+1+1', add(third, 1, 2), /secondMembers would leave 2 of 4 members in one region/],
