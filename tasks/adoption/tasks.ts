@@ -52,6 +52,8 @@ export interface AdoptionPlan {
   readonly old: OldCluster | null;
   /** The largest old database, and the quota of the new members. Absent if `old` is null. */
   readonly space?: { readonly databaseBytes: number; readonly quotaBytes: number };
+  /** What an earlier execution was asked for, and this one completes. Absent if that removes nothing. */
+  readonly completes?: 'confirmation' | 'finish' | 'rollBack';
 }
 
 export interface AdoptionProgress {

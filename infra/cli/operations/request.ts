@@ -82,10 +82,15 @@ export function requestOf(name: OperationName, args: readonly string[]): Request
   return { ...request, input: fields };
 }
 
+/** Returns whether the request starts an execution that can change the cluster, without `--yes`. */
+export function lacksConsent({ yes, watch }: Request, input: Input): boolean {
+  return !yes && watch === null && input.dryRun !== true;
+}
+
 /** Returns what the operator has to agree to before an execution with this input starts, or false. */
-export function effectOf({ name, yes, watch }: Request, input: Input): string | false {
-  const { destroys }: Operation = operations[name];
-  return !yes && watch === null && input.dryRun !== true && (destroys?.(input) ?? false);
+export function effectOf(request: Request, input: Input): string | false {
+  const { destroys }: Operation = operations[request.name];
+  return lacksConsent(request, input) && (destroys?.(input) ?? false);
 }
 
 /** Returns a function that writes commands for the cluster of the request. */

@@ -6,7 +6,7 @@ import { isRelativeTime } from '../../../tasks/input/timeReaders.ts';
 import type { RecoveryPlan } from '../../../tasks/recovery/tasks.ts';
 import { stateNames } from '../../../workflows/states/stateNames.ts';
 import { historyOf } from '../executions/follow.ts';
-import { confirm, requireTerminal } from '../shared/confirm.ts';
+import { canAsk, confirm, requireTerminal } from '../shared/confirm.ts';
 import {
   dryRunResult,
   type Outcome,
@@ -25,7 +25,7 @@ import { inCommandWords, planInCommandWords } from './advice.ts';
 import { execute, type Result } from './execute.ts';
 import { failureOutcome, isRefused } from './failure.ts';
 import { missedBy } from './missed.ts';
-import { effectOf, type Request, refuseByOptions, typedFor } from './request.ts';
+import { effectOf, lacksConsent, type Request, refuseByOptions, typedFor } from './request.ts';
 import { uploadSnapshot } from './snapshotFile.ts';
 import { type Input, isLocalFile, type Operation, operations } from './table.ts';
 import { resultText } from './text.ts';
@@ -47,13 +47,16 @@ export async function operate(request: Request, outputs: Outputs): Promise<numbe
   if (asks) requireTerminal();
   if (isLocalFile(typed.snapshot))
     input = { ...input, snapshot: await uploadSnapshot(typed.snapshot, output(outputs, 'BucketName')) };
-  if (asks) {
+  const { destroysOnResuming } = viewOf(name);
+  // Scripts resume without --yes, so only a person is asked.
+  const mayAsk = destroysOnResuming && input.action === 'resume' && lacksConsent(request, input) && canAsk();
+  if (asks || mayAsk) {
     const dryRun = { ...request, input: { ...input, dryRun: true } };
     const planned = await execute(dryRun, outputs);
     if (planned.status !== 'SUCCEEDED') return showFailure(dryRun, planned, outputs);
     const { idle, plan } = describeDryRun({ ...request, input }, planned);
     if (idle !== null && isForPerson(json)) return print(outcomeText(idle));
-    await confirm(planText(plan));
+    if (asks || destroysOnResuming?.(planned.output)) await confirm(planText(plan));
     if (relative) input = { ...input, to: (planned.output as RecoveryPlan).to };
   }
   const result = await execute({ ...request, input }, outputs);

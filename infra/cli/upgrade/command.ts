@@ -5,7 +5,7 @@ import type { UpgradePlan } from '../../../tasks/upgrade/tasks.ts';
 import { readWaitOf } from '../executions/waitLines.ts';
 import { execute, watching } from '../operations/execute.ts';
 import { failureOutcome } from '../operations/failure.ts';
-import { effectOf, type Request, requestOf, typedFor, usageOf } from '../operations/request.ts';
+import { effectOf, lacksConsent, type Request, requestOf, typedFor, usageOf } from '../operations/request.ts';
 import type { Input } from '../operations/table.ts';
 import { readWayLines } from '../operations/waysOut.ts';
 import { canAsk, confirm } from '../shared/confirm.ts';
@@ -59,8 +59,8 @@ async function withRecordedStrategy(input: Input): Promise<Input> {
   return { ...input, strategy: recorded?.strategy };
 }
 
-function mayAsk({ yes, watch, input }: Request): boolean {
-  return canAsk() && !yes && watch === null && input.dryRun !== true && input.action !== 'abandon';
+function mayAsk(request: Request): boolean {
+  return canAsk() && lacksConsent(request, request.input) && request.input.action !== 'abandon';
 }
 
 /**

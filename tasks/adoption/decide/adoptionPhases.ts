@@ -83,7 +83,18 @@ export function planContinuation(
   const isForward = action === 'adopt' || (action === 'resume' && hasReached(adoption, 'preparing'));
   const last =
     adoption !== null && isForward ? describeGroupSteps(adoption.old, emptiesGroup(adoption, request, settings)) : [];
-  return { cluster, steps: [step, ...last], warnings: [], old: null };
+  const completes = adoption && findCompletedRequest(adoption, request, settings);
+  return { cluster, steps: [step, ...last], warnings: [], old: null, ...(completes && { completes }) };
+}
+
+function findCompletedRequest(adoption: State, request: Action, settings: OldSettings): AdoptionPlan['completes'] {
+  const { action } = request;
+  if (action !== 'resume' && action !== 'adopt') return undefined;
+  if (hasReached(adoption, 'leaving'))
+    return action === 'resume' && adoption.phase === 'leaving' ? 'rollBack' : undefined;
+  if (hasReached(adoption, 'adopted'))
+    return adoption.phase === 'adopted' && emptiesGroup(adoption, request, settings) ? 'finish' : undefined;
+  return adoption.phase === 'removing' ? 'confirmation' : undefined;
 }
 
 export function buildAdoptionReport(

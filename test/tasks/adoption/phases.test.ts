@@ -79,6 +79,7 @@ describe('the actions of AdoptCluster', () => {
       cluster: 'etcd',
       warnings: [],
       old: null,
+      ...(action === 'resume' && { completes: 'rollBack' }),
       steps: [
         step,
         ...(['adopt', 'resume'].includes(action) && (action === 'adopt' || adoption?.phase !== 'leaving')

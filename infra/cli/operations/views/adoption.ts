@@ -6,13 +6,14 @@ import { inCommandWords } from '../advice.ts';
 import { abandonedOutcome, type Context, type View } from './view.ts';
 
 export const adoptionView: View<AdoptionPlan, AdoptionReport> = {
-  plan: ({ cluster, steps, comparison = [], warnings, toCheck = [] }, context) => ({
+  plan: ({ cluster, steps, comparison = [], warnings, toCheck = [], completes }, context) => ({
     title: `${context.input.action === 'rollBack' ? 'roll back the adoption by' : 'adopt the old members into'} cluster ${cluster}`,
     steps,
     details: paragraphs(listLines('Compared', comparison), listLines('Check yourself', toCheck)),
     warnings,
-    ...describeEffects(context),
+    ...describeEffects(context, completes),
   }),
+  destroysOnResuming: ({ completes }) => completes !== undefined,
   outcome(report, { input, typed }) {
     const { inUse, warnings = [], next } = report;
     const advice = next.map((text) => inCommandWords(text, 'adopt', typed));
@@ -23,10 +24,12 @@ export const adoptionView: View<AdoptionPlan, AdoptionReport> = {
   },
 };
 
-function describeEffects({
-  input: { action, confirm, ignore },
-  typed,
-}: Context): Pick<Plan, 'changes' | 'lost' | 'undo'> {
+function describeEffects(
+  { input, typed }: Context,
+  completes: AdoptionPlan['completes'],
+): Pick<Plan, 'changes' | 'lost' | 'undo'> {
+  const { confirm, ignore } = input;
+  const action = completes ?? input.action;
   if (action === 'rollBack')
     return {
       changes: ['The new members are removed.'],
@@ -41,13 +44,14 @@ function describeEffects({
     };
   if (action === 'abandon')
     return { changes: ['The lock is released.'], lost: ['Nothing.'], undo: [typed('adopt', '--resume')] };
-  if (confirm === undefined)
+  if (confirm === undefined && action !== 'confirmation')
     return {
       changes: ['The new members join. No old member is removed without --confirm.'],
       lost: ['Nothing.'],
       undo: ['Until the confirmation:', typed('adopt', '--roll-back')],
     };
-  const ignoresClients = Array.isArray(ignore) && ignore.includes('clients');
+  // The clients are not observed again once the removal has begun.
+  const ignoresClients = completes !== undefined || (Array.isArray(ignore) && ignore.includes('clients'));
   return {
     changes: [`The old members are removed${ignoresClients ? '' : ', unless one of them still serves clients'}.`],
     lost: ['No key. Clients that still use an old member fail.'],

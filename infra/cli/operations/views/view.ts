@@ -23,6 +23,8 @@ export interface View<Planned = unknown, Reported = unknown> {
   explain?(output: Reported): string | null;
   /** @param planned the output of a dry run. Absent: the machine has none */
   plan?(planned: Planned, context: Context): Plan;
+  /** Returns whether the plan of the action `resume` needs consent. Absent: the input alone decides. */
+  destroysOnResuming?(planned: Planned): boolean;
   /** Returns the outcome if the plan has no work, and otherwise null. The command then does not ask. */
   idle?(planned: Planned, context: Context): Outcome | null;
   /** @param reported the output of an execution that has succeeded */
