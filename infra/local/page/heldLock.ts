@@ -11,14 +11,17 @@ export function isKept(held: HeldLock | null | undefined): held is HeldLock & { 
   return held?.status != null && !['RUNNING', 'PENDING_REDRIVE'].includes(held.status);
 }
 
-/** They work in a clone and with the installed package, which has no scripts. */
-export const statusCommand = 'npx etcd-appliance status';
-export const unlockCommand = 'npx etcd-appliance unlock';
+export type Located = Pick<UpkeepView, 'locationOptions'>;
+
+/** Returns a command for this cluster. It works in a clone and with the installed package, which has no scripts. */
+export function formatCommand(command: 'status' | 'unlock', { locationOptions = '' }: Located): string {
+  return `npx etcd-appliance ${command} ${locationOptions}`.trimEnd();
+}
 
 /** Returns what the operator does with the list of the ways out, as sentences without the last full stop. */
-export function introduceWaysOut(held: HeldLock): string {
+export function introduceWaysOut(held: HeldLock, cluster: Located): string {
   const { ways, status } = held;
-  if (ways === undefined) return `Run ${statusCommand}, which lists the ways out`;
+  if (ways === undefined) return `Run ${formatCommand('status', cluster)}, which lists the ways out`;
   const needsFix = (status === 'FAILED' || status === 'TIMED_OUT') && repeatsFailedStep(ways);
   const redrive = canRedrive(held) && ways[0]?.isSameAsRedrive ? ', or Redrive' : '';
   return `${needsFix ? 'Fix the cause, then choose' : 'Choose'} a way out below${redrive}`;

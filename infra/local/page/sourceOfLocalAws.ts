@@ -25,7 +25,9 @@ import { readMembershipTurn, readTiming } from '../../../tasks/aws/record.ts';
 import { splitSummary } from '../../../tasks/shared/decide/explanation.ts';
 import { describeArchive } from '../../cli/backups/objects.ts';
 import { backupsText } from '../../cli/backups/text.ts';
+import { defaultDataFolder, locationArguments } from '../../cli/shared/clusterLocation.ts';
 import { useLocalAws } from '../../cli/shared/outputs.ts';
+import { shellWords } from '../../cli/shared/text.ts';
 import type { StatusFacts } from '../../cli/status/facts.ts';
 import { getDrainedInstance, isOutsideStep } from '../../cli/status/operationWait.ts';
 import { readStatus } from '../../cli/status/read.ts';
@@ -52,7 +54,16 @@ export interface WatchedAws {
 const usualDeadlineMs = 2000;
 const statusBytes = 1 << 20;
 
-export function sourceOfLocalAws(localAws: WatchedAws, statusDeadlineMs = usualDeadlineMs): PageSource {
+interface SourceOptions {
+  /** The data folder, as the operator has typed it. */
+  readonly data?: string;
+  readonly statusDeadlineMs?: number;
+}
+
+export function sourceOfLocalAws(localAws: WatchedAws, options: SourceOptions = {}): PageSource {
+  const { data = defaultDataFolder, statusDeadlineMs = usualDeadlineMs } = options;
+  const locationOptions = shellWords(locationArguments({ data }));
+  const location = locationOptions === '' ? {} : { locationOptions };
   const { endpoint, credentials, context } = localAws;
   const config = { endpoint, credentials, region: context.region, maxAttempts: 1 };
   const client = new SFNClient(config);
@@ -95,13 +106,14 @@ export function sourceOfLocalAws(localAws: WatchedAws, statusDeadlineMs = usualD
     async upkeep() {
       const { answers, facts } = latest ?? (await readCluster(localAws, statusDeadlineMs));
       if ('heading' in facts)
-        return { ...upkeepWithoutStatus(facts), ...(isHomeAway() && { awayHome: context.region }) };
+        return { ...location, ...upkeepWithoutStatus(facts), ...(isHomeAway() && { awayHome: context.region }) };
       const holder = facts.lock?.holder;
       const description = holder === undefined ? null : calls.DescribeExecution({ executionArn: holder });
       // The holder is not an execution if the record was edited by hand.
       const { status = null, cause = '' } = (await description?.catch(() => null)) ?? {};
       const haltSummary = splitSummary(cause).summary;
       return {
+        ...location,
         ...upkeepView(facts, status, await backups.oldest()),
         ...findChanges(
           facts,

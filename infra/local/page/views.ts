@@ -146,6 +146,8 @@ export interface MemberView {
 export interface UpkeepView {
   /** Those of `npm run status`, the most urgent first. */
   readonly problems: readonly Problem[];
+  /** The options with which a command finds this cluster, such as `--data .local/regions`. Absent: it needs none. */
+  readonly locationOptions?: string;
   /** The home region, if it has been taken away. `status` cannot be read then. */
   readonly awayHome?: string;
   /** Ids of lost members, and of the instances that have been launched in their place. */

@@ -94,7 +94,7 @@ async function startCluster(folder: string, choice: Choice, options: StartOption
   // Registered before it has opened: opening restarts the processes of the last run.
   opened.push(() => opening.then((localAws) => localAws.close()).catch(() => undefined));
   const localAws = await opening;
-  const source = sourceOfLocalAws(localAws);
+  const source = sourceOfLocalAws(localAws, { data: options.data });
   const page = await startPage({
     host: '127.0.0.1',
     port: options.port ?? (await freePort(8080)),

@@ -3,7 +3,7 @@
 import { nameAlarms } from '../../../../tasks/shared/decide/alarmStates.ts';
 import { describeHeldLock } from '../../../../tasks/shared/decide/haltSummary.ts';
 import { canResumeByRedrive } from '../../../../tasks/shared/decide/redrive.ts';
-import { type HeldLock, introduceWaysOut, isKept, statusCommand } from '../heldLock.ts';
+import { formatCommand, type HeldLock, introduceWaysOut, isKept } from '../heldLock.ts';
 import { shortName } from '../titles.ts';
 import type { Answer, ExecutionSummary, MembersView, UpkeepView } from '../views.ts';
 import { findLatest } from './shown.ts';
@@ -66,10 +66,11 @@ function chooseAdvice(view: MembersView, executions: readonly ExecutionSummary[]
   const { health, upkeep } = view;
   const { lock, alarms = [], paused = [], wait } = upkeep;
   const held = lock?.held;
+  const statusCommand = formatCommand('status', upkeep);
   const runs = (machine: string): boolean => findNewest(machine, executions)?.status === 'RUNNING';
   if (upkeep.awayHome) return yes(`Bring ${upkeep.awayHome} back. Until then, nothing is repaired or archived.`);
   if (runs('RecoverCluster')) return notNow('Clients fail until the new cluster serves.');
-  if (isKept(held)) return yes(adviseOnHalt(held, health));
+  if (isKept(held)) return yes(adviseOnHalt(held, view));
   if (upkeep.waysWithoutLock) return yes('Choose a way out below.');
   if (runs('Drill') && health.verdict === 'down')
     return perhaps(`The drill stops writes for some seconds. If this lasts, run ${statusCommand}.`);
@@ -115,7 +116,8 @@ function adviseWithoutEmergency(view: MembersView, executions: readonly Executio
   const isHealthy = view.health.verdict === 'healthy';
   if (!isHealthy && isPlanned(view))
     return notNow(`The operation waits for ${view.upkeep.loss ? 'the successor' : 'the member that it changes'}.`);
-  if (!isHealthy || lock === null || lock.held?.status === null) return perhaps(`If this lasts, run ${statusCommand}.`);
+  if (!isHealthy || lock === null || lock.held?.status === null)
+    return perhaps(`If this lasts, run ${formatCommand('status', view.upkeep)}.`);
   const latest = findLatest(executions);
   if (latest?.isRefused) return { status: 'waiting', word: 'No', text: `“${latest.title}” was refused.` };
   if (latest && (['FAILED', 'TIMED_OUT'].includes(latest.status) || latest.missed !== undefined))
@@ -127,9 +129,9 @@ function adviseWithoutEmergency(view: MembersView, executions: readonly Executio
   return { status: 'waiting', word: 'No', text: remarks.join(' ') };
 }
 
-function adviseOnHalt(held: HeldLock, { verdict }: MembersView['health']): string {
-  const advice = introduceWaysOut(held);
-  return verdict === 'down' ? `Clients fail. ${advice}.` : `${advice}. Meanwhile, ${describeHeldLock(held)}.`;
+function adviseOnHalt(held: HeldLock, { health, upkeep }: MembersView): string {
+  const advice = introduceWaysOut(held, upkeep);
+  return health.verdict === 'down' ? `Clients fail. ${advice}.` : `${advice}. Meanwhile, ${describeHeldLock(held)}.`;
 }
 
 /** Returns what a stop of this execution leaves behind. */

@@ -52,10 +52,7 @@ export function Page() {
         connected={connected}
         hasRegions={hasRegions}
       >
-        <WaysOut
-          ways={held?.ways ?? members?.upkeep.waysWithoutLock ?? []}
-          choose={mayChange ? (way) => setChoice({ way }) : null}
-        />
+        <WaysOut upkeep={members?.upkeep} choose={mayChange ? (way) => setChoice({ way }) : null} />
       </Header>
       <main>
         <div class="columns">

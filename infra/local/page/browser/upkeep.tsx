@@ -8,7 +8,8 @@ import { Mark } from './mark.tsx';
 import { dateTimeOf, dnsWords, executionNamed, lockAdvice, lockWords } from './words.ts';
 
 /** The operation lock, and the DNS and housekeeping status from the leader's agent. */
-export function Upkeep({ upkeep: { paused, lock, dns, housekeeping, archive } }: { upkeep: UpkeepView }) {
+export function Upkeep({ upkeep }: { upkeep: UpkeepView }) {
+  const { paused, lock, dns, housekeeping, archive } = upkeep;
   return (
     <dl class="upkeep" aria-label="Upkeep">
       {paused && (
@@ -20,7 +21,7 @@ export function Upkeep({ upkeep: { paused, lock, dns, housekeeping, archive } }:
         {lock?.held && [
           `${lock.held.purpose}: ${executionNamed(lock.held.holder)}`,
           `since ${dateTimeOf(lock.held.takenAt)}`,
-          ...lockAdvice(lock.held),
+          ...lockAdvice(lock.held, upkeep),
         ]}
       </Item>
       <Item term="DNS" {...(dns === null ? unknown : dnsWords[dns.verdict])}>

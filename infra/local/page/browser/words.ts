@@ -3,7 +3,7 @@
 import { splitSummary, withoutLockAdvice } from '../../../../tasks/shared/decide/explanation.ts';
 import { stateNames } from '../../../../workflows/states/stateNames.ts';
 import { durationText } from '../../../cli/shared/text.ts';
-import { type HeldLock, isKept, statusCommand } from '../heldLock.ts';
+import { formatCommand, type HeldLock, isKept, type Located } from '../heldLock.ts';
 import type { ExecutionSummary, ExecutionView, MemberView, StateProgress, StateStatus, UpkeepView } from '../views.ts';
 
 export const stateMarks: Readonly<Record<StateStatus, string>> = {
@@ -158,11 +158,11 @@ export function lockWords(lock: Lock): { readonly status: StateStatus; readonly 
 }
 
 /** Returns what to do about a lock whose execution has ended; empty for other locks. */
-export function lockAdvice(held: HeldLock): readonly string[] {
+export function lockAdvice(held: HeldLock, cluster: Located): readonly string[] {
   if (!isKept(held)) return [];
   return [
     `this execution has ended: ${executionWords[held.status] ?? held.status}`,
-    `${statusCommand} lists the ways out`,
+    `${formatCommand('status', cluster)} lists the ways out`,
   ];
 }
 

@@ -6,6 +6,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { afterEach, expect, test } from '@jest/globals';
 import type { Description } from '../../../../agent/protocol.ts';
 import { createLinks } from '../../../../infra/local/links/index.ts';
+import { formatCommand } from '../../../../infra/local/page/heldLock.ts';
 import type { InstanceFacts } from '../../../../infra/local/page/members.ts';
 import type { Change } from '../../../../infra/local/page/source.ts';
 import { sourceOfLocalAws } from '../../../../infra/local/page/sourceOfLocalAws.ts';
@@ -42,7 +43,7 @@ function sourceWith(instances: readonly InstanceFacts[], events = new EventEmitt
     links: createLinks({ database: new DatabaseSync(':memory:'), events, log: () => {} }),
     regions: () => [{ instances: async () => instances }],
   };
-  return sourceOfLocalAws(watched, deadlineMs);
+  return sourceOfLocalAws(watched, { data: 'my cluster', statusDeadlineMs: deadlineMs });
 }
 
 test('members with and without an agent that answers', async () => {
@@ -100,4 +101,8 @@ test('changes are forwarded until the listener is removed', () => {
   stop();
   events.emit('change', { topic: 'executions', id: 'y' });
   expect(heard).toEqual([{ topic: 'executions', id: 'x' }]);
+});
+
+test('the commands that the page advises address the data folder of its cluster', async () => {
+  expect(formatCommand('unlock', await sourceWith([]).upkeep())).toBe("npx etcd-appliance unlock --data 'my cluster'");
 });

@@ -108,8 +108,8 @@ describe('the lock', () => {
   ])('%j is %s', (lock, word) => expect(lockWords(lock).word).toBe(word));
 
   test('that was kept leads to a command that the package has too', () => {
-    expect(lockAdvice(held('RUNNING'))).toEqual([]);
-    expect(lockAdvice(held('ABORTED'))).toEqual([
+    expect(lockAdvice(held('RUNNING'), {})).toEqual([]);
+    expect(lockAdvice(held('ABORTED'), {})).toEqual([
       'this execution has ended: Stopped',
       expect.stringContaining('npx etcd-appliance status'),
     ]);
