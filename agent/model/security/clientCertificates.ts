@@ -66,6 +66,7 @@ export async function queryCertifiedClients(
   return [...Map.groupBy(items.filter(isCertificate), ({ name }) => name)]
     .map(([name, certificates]): CertifiedClient => {
       const newest = certificates.reduce((a, b) => (getSortKey(b) > getSortKey(a) ? b : a));
+      // A client that only lacks the new authority connects again with the same certificate, so it still needs a user.
       const valid = certificates.filter(
         (one) => isValid(one) && judgeByAuthorities(one, authorities).lockedOut !== 'signerDropped',
       );
