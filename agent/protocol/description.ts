@@ -64,6 +64,8 @@ export interface Description extends PhaseReport {
     readonly endsAt: string;
     /** DNS names in the server certificate. Absent for agents of 1.0. */
     readonly names?: readonly string[];
+    /** The number of the cluster's CA certificates that etcd has read at its start. Absent for agents before 1.4. */
+    readonly trustedCount?: number | undefined;
   } | null;
   /** The lasting name with which etcd was started, for the member list. Absent: none. */
   readonly advertisedName?: string | undefined;

@@ -100,7 +100,7 @@ export function readCertifiedClients(): Promise<readonly CertifiedClient[]> {
   return queryCertifiedClients(queryClientItems, Date.now());
 }
 
-/** Returns the generations of the trusted authorities, the signing one first. Needs the same permission. */
+/** Returns the generation of each trusted CA certificate, the signing one first. Needs the same permission. */
 export async function readTrustedGenerations(): Promise<readonly number[]> {
   return (await queryAuthorities(queryClientItems)).map(({ generation }) => generation);
 }

@@ -114,7 +114,9 @@ export function createTransport(
     },
     state() {
       const endsAtMs = disk.member()?.tls === undefined ? null : certificates.endsAtMs();
-      return endsAtMs === null ? null : { endsAt: new Date(endsAtMs).toISOString(), names: certificates.serverNames() };
+      if (endsAtMs === null) return null;
+      const trustedCount = startedWith()?.trusted.length;
+      return { endsAt: new Date(endsAtMs).toISOString(), names: certificates.serverNames(), trustedCount };
     },
     problems: () => (disk.member()?.tls === undefined ? [] : certificates.problems()),
     async renew() {

@@ -59,7 +59,7 @@ export async function queryCertifiedClients(
   const items = from === null ? index : [...index, ...(await query('client#', from))];
   if (!items.some(isCertificate)) return [];
   // Read last, so that no certificate is newer than the authorities by which it is judged.
-  const authorities = await queryAuthorities(query);
+  const authorities = selectFirstOfEachKey(await queryAuthorities(query));
   const dismissed = new Set(items.filter(isDismissal).map(({ dismissedSerial }) => dismissedSerial));
   const lasting = new Set(items.filter(isDismissal).map(({ lastingFor }) => lastingFor));
   const isValid = ({ notAfter }: ClientCertificateRecord) => Date.parse(notAfter) > nowMs;
@@ -88,10 +88,13 @@ export async function queryCertifiedClients(
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-/** Returns the trusted authorities, one for each key. The first one signs. */
+/** Returns the trusted CA certificates. The key of the first one signs. */
 export async function queryAuthorities(query: QueryClientItems): Promise<readonly CertificateAuthority[]> {
-  const all = (await query('certificates')).flatMap((item) => ('certificates' in item ? item.certificates : []));
-  // A key gets a second CA certificate before its first one expires.
+  return (await query('certificates')).flatMap((item) => ('certificates' in item ? item.certificates : []));
+}
+
+/** A key gets a second CA certificate before its first one expires. */
+function selectFirstOfEachKey(all: readonly CertificateAuthority[]): readonly CertificateAuthority[] {
   return all.filter((one) => one === all.find(({ keyArn }) => keyArn === one.keyArn));
 }
 

@@ -29,15 +29,31 @@ function describeEnd({ state, notAfter, lockedOut }: CertifiedClient): string {
 }
 
 /** The record does not say whether the operator was rolling back, so the warning names both directions. */
-export function warnOfAuthorityRotation({ trustedGenerations = [], clients, lock }: StatusFacts): readonly Warning[] {
+export function warnOfAuthorityRotation(facts: StatusFacts): readonly Warning[] {
+  const { lock } = facts;
   const isRunningOrHalted = lock?.holder !== undefined && lock.purpose === 'RotateCertificateAuthority';
-  if (trustedGenerations.length < 2 || isRunningOrHalted) return [];
-  const sentences = [
-    `a rotation of the certificate authority is unfinished: generation ${trustedGenerations[0]} signs, and ${trustedGenerations[1]} is trusted too`,
-    describeRenewals(clients),
-    'To continue, start RotateCertificateAuthority. To go back, start RotateCertificateAuthority with {"action": "rollBack"}',
-  ];
-  return [{ text: sentences.join('. '), page: 'docs/certificates.md#replacing-the-authority' }];
+  const text = isRunningOrHalted ? null : describeUnfinishedRotation(facts);
+  if (text === null) return [];
+  const page = 'docs/certificates.md#replacing-the-authority';
+  return [{ text: `a rotation of the certificate authority is unfinished: ${text}`, page }];
+}
+
+function describeUnfinishedRotation({ trustedGenerations = [], clients, group }: StatusFacts): string | null {
+  const [signing, other] = new Set(trustedGenerations);
+  if (signing === undefined) return null;
+  if (other !== undefined)
+    return [
+      `generation ${signing} signs, and ${other} is trusted too`,
+      describeRenewals(clients),
+      'To continue, start RotateCertificateAuthority. To go back, start RotateCertificateAuthority with {"action": "rollBack"}',
+    ].join('. ');
+  // The last step drops the other authority from the record before it restarts the members.
+  const stale = group.instances.filter(({ agent }) => (agent?.tls?.trustedCount ?? 0) > trustedGenerations.length);
+  if (stale.length === 0) return null;
+  return [
+    `only generation ${signing} should be trusted, but these members still accept clients of the other authority: ${stale.map(({ instanceId }) => instanceId).join(', ')}`,
+    'To complete the rotation, start RotateCertificateAuthority. To complete a rollback, start RotateCertificateAuthority with {"action": "rollBack"}',
+  ].join('. ');
 }
 
 function describeRenewals(clients: StatusFacts['clients']): string {

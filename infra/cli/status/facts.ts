@@ -116,7 +116,7 @@ export interface StatusFacts {
   readonly dns: DnsStatus;
   /** All clients that ever got a certificate, or why they could not be read. */
   readonly clients: readonly CertifiedClient[] | { readonly unknown: string };
-  /** Of the certificate authorities, the signing one first. A rotation has two. Absent if they could not be read. */
+  /** Of each trusted CA certificate, the signing one first. They differ in a rotation. Absent: not read. */
   readonly trustedGenerations?: readonly number[];
   /** Latest executions of each state machine, newest first. */
   readonly executions: readonly ExecutionFacts[];

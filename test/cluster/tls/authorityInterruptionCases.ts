@@ -8,9 +8,11 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
 import { presentToEtcd } from '../../../agent/clients/etcd/etcdHttp.ts';
 import type { TlsIdentity } from '../../../agent/clients/http.ts';
+import { warningsOf } from '../../../infra/cli/status/warnings.ts';
 import { authorityName, deployGeneration, expectAuthorities } from '../support/authority.ts';
 import { clientIdentity } from '../support/clientIdentity.ts';
 import { createdCluster, eventually, succeeds, type TestCluster, within } from '../support/cluster.ts';
+import { readStatusHere } from '../support/console.ts';
 import { entered, rotateAuthority, startAuthorityRotation, stopAt } from '../support/executions.ts';
 import { updateGroup } from '../support/group.ts';
 import { delayTask, eventOf, killLambdaOf } from '../support/lambdas.ts';
@@ -136,6 +138,20 @@ describe('RotateCertificateAuthority under load', () => {
     await succeeds(cluster.ended(execution));
     await renewed;
     await expectAll([wanted], wanted);
+  });
+
+  test('that is abandoned in its last step is a warning of status, until a new execution completes it', async () => {
+    const readWarnings = async () =>
+      warningsOf(await readStatusHere(cluster)).flatMap(({ text }) => (text.includes('authority') ? text : []));
+    const wanted = await nextGeneration(etcd);
+    const renewed = renewedClient();
+    await stopAt(cluster, await startAuthorityRotation(cluster, now), 'Remove the other authority from every member');
+    await completes({ action: 'abandon' });
+    await renewed;
+    expect(await readWarnings()).toEqual([expect.stringMatching(/unfinished.*still accept.*i-/)]);
+    await completes({});
+    await expectAll([wanted], wanted);
+    expect(await readWarnings()).toEqual([]);
   });
 
   test('can be abandoned so that a new instance joins, and then completes in a new execution', async () => {
