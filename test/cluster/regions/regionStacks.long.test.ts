@@ -69,6 +69,8 @@ const elsewhere = [
   /ReplaceRoute/,
   // The function of the other region's stack has deleted them first. Needed when one VPC is replaced.
   /^DeployTasks.* ec2:Delete(Route|VpcPeeringConnection) /,
+  // Needed in the update of a stack whose preflight lacks the property `Tls`, as before 1.3.
+  /ssm:GetParameter on .*\/outputs\/ClientEndpoints$/,
 ];
 
 describe('two regions', () => {
@@ -126,7 +128,7 @@ describe('two regions', () => {
     expect(destinations(await routesInto(central))).toEqual(destinations(before));
   });
 
-  test('are connected with the permissions of two roles', () => {
+  test('are checked and connected with the permissions of one role in each stack', () => {
     const connecting = /^(ec2:(Create|Accept|Replace|Delete)|route53:(Associate|Disassociate)VPC|ssm:\w+Parameter)/;
     const inBoth = [
       localAws,
@@ -141,7 +143,7 @@ describe('two regions', () => {
         const statements = localAws.services.roles.statementsOf(grant.roleName) ?? [];
         return { ...grant, needed: () => isNeeded(grant, statements, recording.needed(grant.roleName)) };
       });
-    expect(new Set(granted.map(({ roleName }) => roleName)).size).toBe(2);
+    expect(new Set(granted.map(({ roleName }) => roleName)).size).toBe(Object.keys(stacks).length);
   });
 
   test('keep running when a deletion fails because of the termination protection', async () => {
