@@ -6,7 +6,7 @@ import { latestPatch } from '#model/versions/minors.ts';
 import { createdCluster, type TestCluster, threeTestRegions, within } from '../cluster/support/cluster.ts';
 import { whyNoDiscovery } from '../cluster/support/etcdDiscovery.ts';
 import { expectPlaced } from '../cluster/support/multiregion.ts';
-import { eventuallyLedFromHome } from '../cluster/support/regionMembers.ts';
+import { eventuallyLedFromHome, membersByRegion } from '../cluster/support/regionMembers.ts';
 import { loseRegion } from '../cluster/support/regionOutages.ts';
 import { startRegisters } from '../cluster/support/registers.ts';
 import { startApplication } from './application.ts';
@@ -27,6 +27,7 @@ const writesInRow = 25;
 
 let cluster: TestCluster;
 let database: PatroniCluster;
+let section: string;
 let loads: readonly Load[] = [];
 let registers: ReturnType<typeof startRegisters>;
 let primaries: ReturnType<typeof watchPrimaries>;
@@ -41,7 +42,8 @@ beforeAll(async () => {
   const postgres = await startApplication(cluster, {
     ...patroni(),
     async start(host, recipe) {
-      database = await startPatroni(host, await sectionOf(cluster, recipe), {});
+      section = await sectionOf(cluster, recipe);
+      database = await startPatroni(host, section, {});
       return database;
     },
   });
@@ -98,7 +100,7 @@ async function awaitWritesOfAll(from: number): Promise<void> {
 }
 
 /** @param meanwhile runs just after the loss */
-async function expectWritesWithout(region: string, meanwhile?: () => Promise<void>): Promise<void> {
+async function expectWritesWithout(region: string, meanwhile?: () => Promise<unknown>): Promise<void> {
   await expectPlaced(cluster, [1, 1, 1]);
   await eventuallyLedFromHome(cluster);
   await awaitWritesOfAll(Date.now());
@@ -127,6 +129,23 @@ test('Patroni fails over when its primary stops with the home region, which has 
   const [first] = database.nodes;
   await expectWritesWithout(home, () => database.stop(first ?? assert.fail()));
   await expectPlaced(cluster, [1, 1, 1]);
+});
+
+test('a primary that keeps running, but reaches only the lost region, steps down before its standby takes over', async () => {
+  const first = database.nodes[0] ?? assert.fail();
+  const [[member] = []] = await membersByRegion(cluster);
+  // With `use_proxies`, Patroni does not learn the other members (its manual: "YAML Configuration Settings", Etcd).
+  const confined = section.replace(/srv: .*/, `hosts: ${member?.address}:2379\n  use_proxies: true`);
+  await database.start({ ...first, role: 'replica' }, confined);
+  await within(60_000, 'the first node is the primary again', async () => {
+    if (await isPrimary(first)) return true;
+    await database.run('patronictl switchover --force --leader second --candidate first');
+    return false;
+  });
+  await expectWritesWithout(home, () =>
+    within(3 * leaseMs, 'the standby takes over', () => isPrimary(database.nodes[1] ?? assert.fail())),
+  );
+  expect(await isPrimary(first)).toBe(false);
 });
 
 test('Patroni has had one primary at a time', () => {
