@@ -4,7 +4,11 @@
  */
 
 import { Readable } from 'node:stream';
-import { ResumeProcessesCommand, SetDesiredCapacityCommand } from '@aws-sdk/client-auto-scaling';
+import {
+  ResumeProcessesCommand,
+  SetDesiredCapacityCommand,
+  SuspendProcessesCommand,
+} from '@aws-sdk/client-auto-scaling';
 import { expect } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
 import { createdResources } from '../../../infra/local/aws/cloudformation/resources.ts';
@@ -176,9 +180,11 @@ const restoredByTask: Step = async (cluster) => {
   // Simulates a rotation that was stopped before it chose an instance, and an operator who then raised the capacity.
   const { current: _, restoredAt: __, ...begun } = (await rotationOf(cluster)) ?? {};
   await putItem(cluster, begun);
-  await withGroup(cluster, (client, AutoScalingGroupName) =>
-    client.send(new SetDesiredCapacityCommand({ AutoScalingGroupName, DesiredCapacity: 2 })),
-  );
+  await withGroup(cluster, async (client, AutoScalingGroupName) => {
+    // With a second instance, Auto Scaling could choose the only voter, so the task would keep the capacity.
+    await client.send(new SuspendProcessesCommand({ AutoScalingGroupName, ScalingProcesses: ['Launch'] }));
+    await client.send(new SetDesiredCapacityCommand({ AutoScalingGroupName, DesiredCapacity: 2 }));
+  });
   await invoke(cluster, 'rotation', 'restoreGroup', held);
   expect(await groupOf(cluster)).toMatchObject({ desired: 1 });
 };

@@ -58,6 +58,10 @@ export const elsewhere: readonly { readonly of: RegExp; readonly why: string }[]
     why: 'The data of a cluster with capacity 0, before an earlier state is restored: test/cluster/recovery/dormant.long.test.ts.',
   },
   {
+    of: /^TlsTasksRole\w* ec2:DescribeInstances /,
+    why: 'A halt in a cluster with several regions: test/tasks/aws/silentRegion.test.ts.',
+  },
+  {
     of: /^RecoveryTasksRole\w* dynamodb:Query /,
     why: 'A recovery of the newest state: test/cluster/recovery/lateArchive.long.test.ts.',
   },
