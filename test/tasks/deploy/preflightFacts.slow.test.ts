@@ -64,6 +64,8 @@ const unnamed = { Table: '', Bucket: '' };
 const Other = JSON.stringify({ ...properties, ...unnamed, Region: second });
 const roleOfSecond = { GetRole: [awsError('NoSuchEntityException'), {}] };
 const group = { AutoScalingGroups: [{ MinSize: 0, MaxSize: 1, DesiredCapacity: 1 }] };
+/** The stack of the second region has published its VPC in this home region. */
+const deployedFirst = { DescribeAutoScalingGroups: group, GetParameter: { Parameter: { Value: 'vpc-2' } } };
 
 test('a new stack gets the first offered type, and the first zones or those of its subnets', async () => {
   const data = { InstanceType: 'm7i.large', MembersBefore: 'none', Zone1: 'a', Zone2: 'b' };
@@ -116,6 +118,12 @@ test.each<[string, Script, object, string]>([
   ['a return without its bucket', {}, { ImportedBucket: 'I' }, 'its bucket I does not exist'],
   ['a name that cannot be checked', { GetRole: awsError('Throttling') }, {}, 'refused by AWS'],
   ['a role of the second region', roleOfSecond, { Other }, `${second}: the role R already exists:`],
+  [
+    'members in the second region that belong to another home',
+    { ...deployedFirst, GetParameter: awsError('ParameterNotFound') },
+    { Other },
+    'its home region cannot change',
+  ],
   ['a problem in each region', quota(4, vpcs), { Other }, `deploy again; ${second}: the account's quota of VPCs`],
   ["a zone in its VPC before the home region's table exists", withZone, inVpc, 'already has a private hosted zone'],
   ['a zone in its VPC and an unreadable record', { ...withZone, GetItem: awsError('Denied') }, inVpc, 'refused by AWS'],
@@ -137,7 +145,7 @@ test.each<[string, Script, object]>([
   ['an existing VPC needs no quota of addresses and VPCs', quota(1, addresses, vpcs), inVpc],
   ['an update needs no quota of addresses and VPCs', { ...quota(1, addresses, vpcs), ...update }, {}],
   ['an update does not judge the second region', { ...update, GetRole: {} }, { Other }],
-  ['a second region with a group is not judged', { ...roleOfSecond, DescribeAutoScalingGroups: group }, { Other }],
+  ['a second region with a group is not judged', { ...roleOfSecond, ...deployedFirst }, { Other }],
   ['a second region has no table and no bucket', { DescribeTable: {}, GetBucketLocation: {} }, unnamed],
   ['a cluster returns with its bucket', { GetBucketLocation: {} }, { ...unnamed, ImportedBucket: 'I' }],
   ['a second region does not compare the regions', inStatus('UPDATE_IN_PROGRESS'), { Regions: '' }],
