@@ -27,7 +27,10 @@ async function underLoad(cluster: TestCluster, etcd: string, to: string): Promis
   await succeeds(migrate(cluster, { to }));
   await registers.stop(await cluster.members());
   expect(await startedSince(cluster, before)).toEqual([1, 1, 1]);
-  await expectAdvertised(cluster, etcd, [cluster.outputs.DiscoveryDomain ?? '']);
+  const expectNewUrls = () => expectAdvertised(cluster, etcd, [cluster.outputs.DiscoveryDomain ?? '']);
+  // etcd 2.x serves before it has published its URLs, and repeats a lost proposal only after some seconds.
+  if (etcd.startsWith('2.')) await eventually('the member list has the new URLs', expectNewUrls);
+  else await expectNewUrls();
 }
 
 /** `npm run test:all` adds a 2.x, which serves TLS and HTTP on different ports. */
