@@ -2,30 +2,35 @@
 
 import type { Heading } from '#model/reports/headings.ts';
 import type { Problem } from '#model/reports/problems.ts';
+import { regionOfZone } from '#model/rules/regions.ts';
 import { replacesLostMembers } from '../../../tasks/shared/decide/haltSummary.ts';
 import { adviseToStop } from '../../../tasks/shared/decide/lock.ts';
 import { describeLost, mayPlanAgain } from '../../../tasks/shared/decide/strength.ts';
 import { isSuccessorState } from '../../../workflows/states/stateNames.ts';
-import type { GroupFacts, StatusFacts, Warning } from './facts.ts';
+import type { StatusFacts, Warning } from './facts.ts';
 
-type LossFacts = Pick<StatusFacts, 'lock' | 'group'>;
+type LossFacts = Pick<StatusFacts, 'lock' | 'group' | 'silent'>;
 
 /** Returns the instances that the operation or the members count on, and that their groups no longer keep. */
-export function listLost({ lock, group }: LossFacts): readonly string[] {
+export function listLost(facts: LossFacts): readonly string[] {
+  const { lock, group } = facts;
   const agents = group.instances.flatMap(({ agent }) => agent ?? []);
   const foreign = agents.flatMap(({ foreignMembers = [] }) => foreignMembers.map(({ name }) => name));
   const listed = agents.flatMap(({ member }) => member?.members.map(({ name }) => name) ?? []);
   const expected = new Set(lock?.instances ?? listed.filter((name) => name !== '' && !foreign.includes(name)));
-  return listAbsent([...expected], group);
+  return listAbsent([...expected], facts);
 }
 
-/** Returns those of the instances that the group or EC2 terminates, or that the group no longer has. */
-export function listAbsent(instanceIds: readonly string[], { instances }: GroupFacts): readonly string[] {
-  const kept = instances.filter(
-    ({ lifecycleState, state }) =>
-      !/^Terminat/.test(lifecycleState) && state !== 'shutting-down' && state !== 'terminated',
+/** Returns those of the instances that the group or EC2 terminates, or that the group is known to have no longer. */
+export function listAbsent(instanceIds: readonly string[], { group, silent }: LossFacts): readonly string[] {
+  const isAnyRegionUnread = silent.some(({ region }) =>
+    group.instances.every(({ zone }) => regionOfZone(zone) !== region),
   );
-  return instanceIds.filter((id) => kept.every(({ instanceId }) => instanceId !== id));
+  return instanceIds.filter((id) => {
+    const found = group.instances.find(({ instanceId }) => instanceId === id);
+    if (found === undefined) return !isAnyRegionUnread;
+    return /^Terminat/.test(found.lifecycleState) || found.state === 'shutting-down' || found.state === 'terminated';
+  });
 }
 
 /** Describes a halt whose lock keeps a successor waiting; null if there is none that waits. */

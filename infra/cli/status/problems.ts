@@ -129,7 +129,7 @@ function ofRecord(facts: StatusFacts): Problem[] {
   const how = last === undefined ? '' : `; ClusterBootstrap ${last.name} is ${last.status}`;
   const first =
     facts.group.instances.length === 0 ? [] : (bootstrap?.members ?? []).map(({ instanceId }) => instanceId);
-  const lost = listAbsent(first, facts.group);
+  const lost = listAbsent(first, facts);
   const loss = lost.length === 0 ? '' : `; of its first instances, ${describeLost(lost)}`;
   return [{ text: `the cluster has not been created${how}${loss}`, heading: 'bootstrap-failed' }];
 }

@@ -13,7 +13,7 @@ export function findChanges(facts: StatusFacts, existing: readonly string[]): Ch
   const listed = listCurrentMembers(group.instances);
   if (listed === null) return {};
   const voters = listed.filter(({ name, isLearner }) => name !== '' && !isLearner).map(({ name }) => name);
-  const departing = listAbsent(existing, group);
+  const departing = listAbsent(existing, facts);
   const staying = existing.filter((id) => !departing.includes(id));
   const able = group.instances
     .filter(canServe)

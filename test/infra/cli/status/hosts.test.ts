@@ -7,6 +7,7 @@ import { judgeSurvival } from '../../../../infra/cli/status/survival.ts';
 import { statusText } from '../../../../infra/cli/status/text.ts';
 import { statusOutcome } from '../../../../infra/cli/status/view.ts';
 import { warningsOf } from '../../../../infra/cli/status/warnings.ts';
+import { findChanges } from '../../../../infra/local/page/hosts.ts';
 import { partly } from '../../../partly.ts';
 import { showOnPage } from '../../local/page/statusOnPage.ts';
 import { agent, healthy, instance } from './healthy.ts';
@@ -33,6 +34,18 @@ test('with all instances stopped, the first line has the time left and the comma
   expect(statusText(facts, problemsOf(facts))).toMatch(expected);
   expect(statusOutcome(facts, problemsOf(facts), String).details?.[0]).toMatch(expected);
   expect(judgeOnPage(facts)).toEqual({ verdict: 'down', summary: expect.stringMatching(expected) });
+});
+
+test.each([
+  ['is lost if all regions answer', [], true],
+  ['is neither lost nor leaving if a region is unread', [{ region: 'eu-north-1', reason: 'timeout' }], false],
+])('a member that no group lists %s', (_what, silent, isLost) => {
+  const ids = all({}).map(({ instanceId }) => instanceId);
+  const lock = partly<NonNullable<StatusFacts['lock']>>({ holder: 'arn', purpose: 'RollingUpgrade', instances: ids });
+  const facts = { ...withInstances([instance(1), instance(2)]), lock, holderEnded: false, silent };
+  const { leaving, loss } = findChanges(facts, ids);
+  expect([leaving, loss?.lost]).toEqual(isLost ? [['i-00000003'], ['i-00000003']] : [undefined, undefined]);
+  expect(warningsOf(facts).some(({ text }) => text.includes('i-00000003'))).toBe(isLost);
 });
 
 const suspended = [{ process: 'ReplaceUnhealthy', reason: '' }];
