@@ -3,7 +3,7 @@ import { isMixed } from '#model/record/adoption.ts';
 import { listForeignAndOddMembers } from '#model/rules/memberViews.ts';
 import { describeError } from '../host/errors.ts';
 import type { Description, HousekeepingRound } from '../protocol.ts';
-import { reconcileDns } from './dns/clusterDns.ts';
+import { isFitForDns, reconcileDns } from './dns/clusterDns.ts';
 import { type Draining, drainMember } from './dns/drain.ts';
 import type { AgentContext } from './ground/context.ts';
 import type { ClusterState } from './ground/view/clusterView.ts';
@@ -47,6 +47,8 @@ export function createLeaderWork(context: AgentContext): LeaderWork {
   const dnsPauses = async () => (await readPauseReason('dns', record)) !== null;
 
   async function updateDns({ state, locked }: Omit<HousekeepingOutcome, 'round'>): Promise<void> {
+    const view = state ?? locked;
+    if (view && !isFitForDns(view)) return;
     const exceptions = drained ? { leaving: identity.instanceId } : {};
     if (state !== null) {
       const done = await reconcileDns(dns, state, exceptions);

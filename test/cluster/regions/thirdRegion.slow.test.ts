@@ -1,7 +1,14 @@
 /** With real etcd and TLS, 2 + 1 migrates to 1 + 1 + 1, and then loses its home region with the leader. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
-import { createdCluster, eventually, succeeds, type TestCluster, threeTestRegions } from '../support/cluster.ts';
+import {
+  createdCluster,
+  eventually,
+  statusOf,
+  succeeds,
+  type TestCluster,
+  threeTestRegions,
+} from '../support/cluster.ts';
 import { resolveEndpoints } from '../support/dns.ts';
 import { expectPlaced } from '../support/multiregion.ts';
 import { changeRegions, eventuallyLedFromHome, membersByRegion } from '../support/regionMembers.ts';
@@ -32,6 +39,11 @@ test('the client keeps writing without the home region, and loses nothing', asyn
   await eventuallyLedFromHome(cluster);
   const [[leader] = [], ...far] = await membersByRegion(cluster);
   const survivors = far.flat();
+  // The former leader's agent may still be writing DNS.
+  await eventually(
+    'a round of the new leader',
+    async () => (await statusOf(leader?.address ?? ''))?.dns?.verdict === 'inSync',
+  );
   await eventually('an endpoint of the home region that leads elsewhere', async () => {
     const addresses = await resolveEndpoints(cluster, home);
     return survivors.some(({ address }) => addresses.includes(address));
