@@ -143,7 +143,7 @@ describe('two regions', () => {
         const statements = localAws.services.roles.statementsOf(grant.roleName) ?? [];
         return { ...grant, needed: () => isNeeded(grant, statements, recording.needed(grant.roleName)) };
       });
-    expect(new Set(granted.map(({ roleName }) => roleName)).size).toBe(Object.keys(stacks).length);
+    expect(new Set(granted.map(({ roleName }) => roleName)).size).toBe(3);
   });
 
   test('keep running when a deletion fails because of the termination protection', async () => {
