@@ -3,8 +3,9 @@ import { isMixed } from '#model/record/adoption.ts';
 import { listForeignAndOddMembers } from '#model/rules/memberViews.ts';
 import { describeError } from '../host/errors.ts';
 import type { Description, HousekeepingRound } from '../protocol.ts';
-import { isFitForDns, reconcileDns } from './dns/clusterDns.ts';
+import { reconcileDns } from './dns/clusterDns.ts';
 import { type Draining, drainMember } from './dns/drain.ts';
+import { createElectionWatch } from './dns/elections.ts';
 import type { AgentContext } from './ground/context.ts';
 import type { ClusterState } from './ground/view/clusterView.ts';
 import type { Observation } from './ground/view/observe.ts';
@@ -36,10 +37,11 @@ export interface LeaderWork {
 }
 
 export function createLeaderWork(context: AgentContext): LeaderWork {
-  const { identity, record, dns, reports, log } = context;
+  const { identity, record, dns, reports, log, clock } = context;
   const housekeeping = createHousekeeping(context);
   const space = createDatabaseSpace(context);
   const watchAdoption = createAdoptionWatch(context);
+  const elections = createElectionWatch(clock);
   const results: LeaderResults = { round: null, known: null, dns: null, foreignMembers: [] };
   let stateForOldLeader: ClusterState | null = null;
   let drained = false;
@@ -48,7 +50,7 @@ export function createLeaderWork(context: AgentContext): LeaderWork {
 
   async function updateDns({ state, locked }: Omit<HousekeepingOutcome, 'round'>): Promise<void> {
     const view = state ?? locked;
-    if (view && !isFitForDns(view)) return;
+    if (view && elections.mayBeElecting(view.members)) return;
     const exceptions = drained ? { leaving: identity.instanceId } : {};
     if (state !== null) {
       const done = await reconcileDns(dns, state, exceptions);
@@ -92,6 +94,7 @@ export function createLeaderWork(context: AgentContext): LeaderWork {
     },
     follow() {
       Object.assign(results, { round: null, known: null, dns: null });
+      elections.reset();
       reportMembers(stateForOldLeader);
       space.clearReports();
     },

@@ -20,7 +20,6 @@ import { toDnsMembers } from '#model/dns/dnsRecords.ts';
 import { listWantedRegions } from '#model/dns/placement.ts';
 import { writesOldNames } from '#model/record/adoption.ts';
 import type { KnownMember } from '#model/rules/knownMembers.ts';
-import { quorum } from '#model/rules/membership.ts';
 import { listTooSlowForNames } from '#model/rules/shedding.ts';
 import { securePort } from '#model/security/transport.ts';
 import type { Dns, DnsState, ReconcileFacts } from '../ground/services/dns.ts';
@@ -40,17 +39,6 @@ export interface Exceptions {
 /** Updates the records to match the view. */
 export function reconcileDns(dns: Dns, state: ClusterState, exceptions: Exceptions = {}): Promise<DnsState> {
   return dns.reconcile(buildDnsFacts(state, exceptions));
-}
-
-/**
- * Returns whether the leader's agent may write this view. During an election, most voters fail their read, and the view
- * would move all endpoints to the others. The next round corrects that, but a cluster in three regions has to survive
- * the loss of its home, after which no round follows.
- */
-export function isFitForDns({ members }: Pick<ClusterState, 'members'>): boolean {
-  const voters = members.filter(({ isLearner }) => !isLearner);
-  const regions = new Set(voters.flatMap(({ region }) => region ?? []));
-  return regions.size < 3 || voters.filter(({ healthy }) => healthy).length >= quorum(voters.length);
 }
 
 export function buildDnsFacts(

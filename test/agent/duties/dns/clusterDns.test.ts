@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { buildDnsFacts, isFitForDns, reconcileDns } from '../../../../agent/duties/dns/clusterDns.ts';
+import { buildDnsFacts, reconcileDns } from '../../../../agent/duties/dns/clusterDns.ts';
 import type { Dns, ReconcileFacts } from '../../../../agent/duties/ground/services/dns.ts';
 import type { ClusterState } from '../../../../agent/duties/ground/view/clusterView.ts';
 import { partly } from '../../../partly.ts';
@@ -48,17 +48,6 @@ test.each([
   const { dns, state, served } = cluster(more);
   await reconcileDns(dns, state, exceptions);
   expect(served()).toEqual(['i-2']);
-});
-
-test.each([
-  ['abc', [1], false],
-  ['abc', [1, 2], true],
-  ['aabbc', [0, 1], false],
-  ['aabbc', [2, 3, 4], true],
-  ['aab', [2], true],
-])('a view of voters in the regions %s, of which %j answer, is fit for DNS: %s', (regions, answering, isFit) => {
-  const members = [...regions].map((region, at) => knownMember(`i-${at}`, { region, healthy: answering.includes(at) }));
-  expect(isFitForDns({ members })).toBe(isFit);
 });
 
 const legacyNames = { domain: 'old.internal', hostedZoneId: 'Z0' };
