@@ -2,9 +2,9 @@
 import { expect, test } from '@jest/globals';
 import { runningDuties, until } from '../runningDuties.ts';
 
-function leaderOfThree(regions) {
+function leaderOfThree(regions: string) {
   const { world, calls } = runningDuties();
-  const serve = (...names) => {
+  const serve = (...names: string[]) => {
     world.members = world.members.map((member, at) => ({
       ...member,
       region: regions[at],
