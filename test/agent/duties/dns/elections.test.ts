@@ -7,7 +7,7 @@ function leaderOfThree(regions: string) {
   const serve = (...names: string[]) => {
     world.members = world.members.map((member, at) => ({
       ...member,
-      region: regions[at],
+      region: regions.charAt(at),
       healthy: names.includes(member.name),
     }));
   };
