@@ -91,7 +91,9 @@ async function readMembers(execution: string): Promise<MemberFacts> {
   const reports = answers.flatMap((inRegion) => inRegion?.reports ?? []);
   const silent = regions.filter((_, index) => answers[index] === null);
   const size = answers.reduce((sum, inRegion) => sum + (inRegion?.group.desiredCapacity ?? 0), 0);
-  const members = { reports, size, mayServeUnseen: regions.length > 1 && (await mayServeUnseen(silent, reports)) };
+  const homeNames = answers[0]?.reports.map(({ instanceId }) => instanceId) ?? [];
+  const isUnseen = regions.length > 1 && (await mayServeUnseen(silent, reports, homeNames));
+  const members = { reports, size, mayServeUnseen: isUnseen };
   if (silent.length === 0) return members;
   const leaving = await describeAll(listLeavingIds(answers.flatMap((inRegion) => inRegion?.group ?? [])));
   return {

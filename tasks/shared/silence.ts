@@ -11,6 +11,7 @@ import {
   listRepairable,
   type MemberList,
   maySilentBeQuorum,
+  mayUnseenBeFarQuorum,
   roundToClusterSize,
 } from './decide/silence.ts';
 import type { Silence } from './decide/wayOut.ts';
@@ -49,17 +50,19 @@ export async function mayRegionsBeQuorum(
 /**
  * Returns whether no member is seen to serve, but the voters that did not answer could be a quorum.
  * @param silentRegions whose instances have no report
+ * @param homeNames as in `mayUnseenBeFarQuorum`
  */
 export async function mayServeUnseen(
   silentRegions: readonly string[],
   reports: readonly MemberReport[],
+  homeNames: readonly string[],
 ): Promise<boolean> {
   if (reports.some(({ description }) => description?.answersReads)) return false;
   const known = (await Promise.all(reports.map(readMemberList))).filter(({ length }) => length > 0);
   const lists = known.length > 0 ? known : [toMemberList(reports.map(({ instanceId }) => instanceId))];
   const withoutAnswer = reports.filter(({ description }) => description === null).map(({ instanceId }) => instanceId);
   const names = [...new Set(lists.flat().map(({ name }) => name))];
-  return maySilentBeQuorum(lists, [...withoutAnswer, ...(await selectMembersIn(silentRegions, names))]);
+  return mayUnseenBeFarQuorum(lists, [...withoutAnswer, ...(await selectMembersIn(silentRegions, names))], homeNames);
 }
 
 const toMemberList = (names: readonly string[] = []): MemberList => names.map((name) => ({ name }));

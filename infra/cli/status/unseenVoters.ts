@@ -4,7 +4,7 @@
  */
 import { quorum } from '#model/rules/membership.ts';
 import { regionOfZone } from '#model/rules/regions.ts';
-import { maySilentBeQuorum } from '../../../tasks/shared/decide/silence.ts';
+import { mayUnseenBeFarQuorum } from '../../../tasks/shared/decide/silence.ts';
 import type { InstanceFacts, StatusFacts } from './facts.ts';
 
 export function isAnyServing({ group }: Pick<StatusFacts, 'group'>): boolean {
@@ -21,17 +21,29 @@ export function mayServeUnseen(facts: StatusFacts): boolean {
   if (regions === undefined || isAnyServing(facts)) return false;
   if (silence?.mayBeQuorum) return true;
   const lists = group.instances.map(({ agent }) => agent?.member?.members ?? []).filter(({ length }) => length > 0);
-  if (lists.length === 0) return regions === 'unknown' || countUnseen(facts) >= quorum(countIntendedVoters(facts));
+  const homeNames = listHomeNames(facts);
+  if (lists.length === 0) return regions === 'unknown' || mayUnseenBeQuorumByCount(facts, homeNames);
   const isUnseen = (name: string): boolean => {
     const instance = group.instances.find(({ instanceId }) => instanceId === name);
     return instance === undefined ? regions === 'unknown' || silent.length > 0 : mayRunUnseen(instance);
   };
   const names = lists.flat().map(({ name }) => name);
-  return maySilentBeQuorum(lists, names.filter(isUnseen));
+  return mayUnseenBeFarQuorum(lists, names.filter(isUnseen), homeNames);
 }
 
-function countUnseen(facts: StatusFacts): number {
-  return facts.group.instances.filter(mayRunUnseen).length + countUnlisted(facts);
+/** Returns none if the home region is unknown, or does not answer. */
+function listHomeNames({ regions = [], silent, group }: StatusFacts): readonly string[] {
+  const home = regions === 'unknown' ? undefined : regions[0]?.region;
+  if (home === undefined || silent.some(({ region }) => region === home)) return [];
+  return group.instances.filter(({ zone }) => regionOfZone(zone) === home).map(({ instanceId }) => instanceId);
+}
+
+/** As `mayUnseenBeFarQuorum`, if no member lists the voters. */
+function mayUnseenBeQuorumByCount(facts: StatusFacts, homeNames: readonly string[]): boolean {
+  const unseen = facts.group.instances.filter(mayRunUnseen);
+  const unlisted = countUnlisted(facts);
+  const hasFar = unlisted > 0 || unseen.some(({ instanceId }) => !homeNames.includes(instanceId));
+  return hasFar && unseen.length + unlisted >= quorum(countIntendedVoters(facts));
 }
 
 /** Returns the members that the settings intend in the silent regions of which no instance is known. */

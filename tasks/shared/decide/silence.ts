@@ -56,6 +56,21 @@ export function maySilentBeQuorum(lists: readonly MemberList[], silentNames: rea
   });
 }
 
+/**
+ * Returns whether the members that did not answer could be a quorum beyond the reach of a recovery. A recovery can
+ * terminate the instances at home, so a quorum of only those is judged as in one region.
+ * @param homeNames the instances in the home region; none if its APIs do not answer
+ */
+export function mayUnseenBeFarQuorum(
+  lists: readonly MemberList[],
+  unseenNames: readonly string[],
+  homeNames: readonly string[],
+): boolean {
+  const mayBeFar = (name: string): boolean => name === '' || (unseenNames.includes(name) && !homeNames.includes(name));
+  const listsWithFar = lists.filter((list) => list.some(({ name }) => mayBeFar(name)));
+  return maySilentBeQuorum(listsWithFar, unseenNames);
+}
+
 /** Returns the size of a cluster with this many voters, one of which an operation may have added. */
 export const roundToClusterSize = (voters: number): number => Math.max(3, voters % 2 === 0 ? voters - 1 : voters);
 

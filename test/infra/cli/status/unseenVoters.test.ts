@@ -86,6 +86,26 @@ test('a recovery is still advised if the unseen voters are no quorum', () => {
   expect(readText(views['their agents are not reached']?.(lost) ?? lost)).toMatch(recovery);
 });
 
+describe.each([[[3, 0]], [[2, 1]], [[3, 2]]])('in %j, a majority at home that does not answer', (layout) => {
+  const quorum = Math.floor(layout.reduce((sum, members) => sum + members) / 2) + 1;
+  const loseMajority = (survive: (one: InstanceFacts) => InstanceFacts): StatusFacts =>
+    changeInstances(inRegions(layout), (one) =>
+      Number(one.instanceId.slice(2)) > quorum ? survive(one) : { ...one, agent: null, unreachable: 'not registered' },
+    );
+
+  test.each([
+    ['list the voters', {}],
+    ['have restarted', { member: null }],
+  ])('is a lost quorum as in one region, if the survivors %s', (_, more) => {
+    expect(readText(loseMajority(reporting({ problems: [lostQuorum], ...more })))).toMatch(recovery);
+  });
+
+  test('may still serve if the APIs of the home region do not answer either', () => {
+    const facts = loseMajority(reporting({ problems: [lostQuorum] }));
+    expect(readText({ ...facts, silent: [{ region: regionNames[0], reason: 'timeout' }] })).not.toMatch(recovery);
+  });
+});
+
 test('a silent home region is named, with what the cluster tolerates, and is never given up', () => {
   const facts = { ...inRegions([2, 2, 1]), silent: [{ region: regionNames[0], reason: 'timeout' }] };
   expect(readText(facts)).toMatch(/^eu-west-1 does not answer.*serves.*2 further failures.*Wait/);
