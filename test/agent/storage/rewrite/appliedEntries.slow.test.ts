@@ -72,7 +72,9 @@ test.each(cases)('etcd $version with $history', async ({ version, snapshotCount 
   }
   const dataDir = join(folder, first);
   const lastIndex = readLogState(dataDir)?.lastIndex ?? 0;
-  await eventually('a commit of the database', async () => readAppliedIndexOrZero(dataDir) >= lastIndex - 1);
+  // With the v2 API, the last entry is a small write, which the database does not hold.
+  const lastLargeIndex = hasV2 ? lastIndex - 1 : lastIndex;
+  await eventually('a commit of the database', async () => readAppliedIndexOrZero(dataDir) >= lastLargeIndex);
   // The database commits every 100 ms, so it usually lacks this write.
   await write(first, version, 'last', 'yes');
   const revision = await readRevision(first);
