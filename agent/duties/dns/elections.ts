@@ -2,8 +2,7 @@
  * Keeps the view of an election out of DNS. Most voters fail their read then, and that view would move all names to the
  * others. If the home region failed before the next round, no agent could move them back.
  */
-import type { KnownMember } from '#model/rules/knownMembers.ts';
-import { quorum } from '#model/rules/membership.ts';
+import { canPause, type KnownMember } from '#model/rules/knownMembers.ts';
 import type { Clock } from '../../host/clock.ts';
 
 /** Just below the 5 s between two rounds of the leader's agent, so that a lasting fault costs one more round. */
@@ -24,8 +23,8 @@ export function createElectionWatch(clock: Pick<Clock, 'monotonicMs'>): Election
   return {
     reset,
     mayBeElecting(members) {
-      const voters = members.filter(({ isLearner }) => !isLearner);
-      if (voters.filter(({ healthy }) => healthy).length >= quorum(voters.length)) {
+      const hasHealthyQuorum = canPause(null, members);
+      if (hasHealthyQuorum) {
         reset();
         return false;
       }
