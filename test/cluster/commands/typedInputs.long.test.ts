@@ -1,6 +1,8 @@
 /** State machines with inputs as operators type them. All forms: test/tasks/input/requests.test.ts. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, expect, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
+import { archived } from '../support/archive.ts';
 import { succeeds, type TestCluster } from '../support/cluster.ts';
 import { recover, upgrade } from '../support/executions.ts';
 import { createdWith, startedSince, startsOf } from '../support/upgrade.ts';
@@ -20,6 +22,9 @@ test('a dry run in quotes changes nothing, and a minor is upgraded to the releas
 });
 
 test('the plan of a recovery names the time that a relative one stands for', async () => {
+  // The first backup must be older than the time that is asked for.
+  await archived(cluster);
+  await sleep(1_000);
   const plan = JSON.parse((await succeeds(recover(cluster, { to: '1s ago', dryRun: 'true' }))).output ?? '');
   expect(plan.to).toMatch(/^\d{4}-.*Z$/);
   expect(plan.warnings).toContainEqual(expect.stringContaining(`"to": "${plan.to}"`));
