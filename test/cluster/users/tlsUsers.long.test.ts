@@ -107,11 +107,14 @@ describe.each(versions)('the agent with authentication in etcd %s', (version) =>
     const added = await eventually('a member is added', async () =>
       (await leader()).add(`https://${ownAddress(9)}:2380`, learners),
     );
-    const listed = (await client.members()).members.find(({ id }) => id === added);
+    // A follower lists the members as it knows them, and applies a change after the leader has answered.
+    const listed = await eventually('the member is listed', async () =>
+      (await client.members()).members.find(({ id }) => id === added),
+    );
     expect(listed).toMatchObject({ name: '', isLearner: learners });
     if (learners) await expect((await leader()).promote(added)).rejects.toMatchObject({ name: 'EtcdRefusal' });
     await (await leader()).remove(added);
-    expect((await client.members()).members).toHaveLength(2);
+    await eventually('two members are left', async () => (await client.members()).members.length === 2);
     if (compareVersions(version, '3.4.0') < 0) return;
     const { leaderId } = await client.status();
     const [successor] = (await client.members()).members.filter(({ id }) => id !== leaderId);
