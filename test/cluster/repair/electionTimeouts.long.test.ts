@@ -40,6 +40,10 @@ test('a member with a shorter timeout than the others, which lacks entries, does
     const leader = await within(60_000, 'another member leads', async () =>
       (await restarted()).find(({ status }) => status?.member?.isLeader),
     );
+    // If it has led, it would wake as a leader, which does not campaign. So it first learns of the new leader.
+    process.kill(server, 'SIGCONT');
+    await within(60_000, 'it follows', () => write(behind.address, etcd, 'key', 'earlier').then(() => true));
+    process.kill(server, 'SIGSTOP');
     // More than the buffers of its connections can hold.
     for (let n = 0; n < 40; n++) await write(leader.address, etcd, 'key', 'x'.repeat(500_000));
     // The others are a quorum, but only the one with the longer timeout can be elected.
