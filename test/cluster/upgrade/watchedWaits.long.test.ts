@@ -69,8 +69,10 @@ testWithBrowser('an alarm fires in the bake time of the first member, and in tha
 
   await setAlarm(cluster, 'ALARM');
   expect((await command.ended).text).toMatch(new RegExp(`${metricAlarm}.*--roll-back`, 's'));
-  const halted = { well: /3 of 3/, running: /halted/, member: /None/ };
-  await expectAnswers(page, { ...halted, toDo: /Yes.*rollBack/ });
+  const halted = { well: /3 of 3/, running: /halted/, member: /None/, toDo: /Yes.*way out/ };
+  const bestWay = page.getByRole('list', { name: 'Ways out' }).getByRole('listitem').first();
+  await expectAnswers(page, halted);
+  await bestWay.filter({ hasText: 'rollBack' }).waitFor();
   await page.getByRole('status', { name: 'Execution status' }).getByText(metricAlarm).waitFor();
   await takeScreenshot(page, 'upgrade-alarm-halt');
 
@@ -78,7 +80,8 @@ testWithBrowser('an alarm fires in the bake time of the first member, and in tha
   void fireAt(cluster, 'after 3 of 3');
   const { text } = await startCli(cluster, 'upgrade', '--resume', '--bake-time', '1').ended;
   const status = await readStatus();
-  await expectAnswers(page, { ...halted, toDo: new RegExp(`Yes.*downgrade.*${older}`) });
+  await expectAnswers(page, halted);
+  await bestWay.filter({ hasText: new RegExp(`Downgrade.*${older}`) }).waitFor();
   await page.locator('.cause', { hasText: metricAlarm }).waitFor();
   await takeScreenshot(page, 'upgrade-alarm-halt-last');
   expect(text).toContain('upgrade, 3 of 3');
