@@ -100,8 +100,9 @@ describe('RotateInstances', () => {
     const replacements = report.replaced.length;
     expect(replacements).toBeLessThanOrEqual(4);
     expect(events.length).toBeLessThanOrEqual(replacements * 71);
+    // The fourth replacement returns to the states of the third, through one more Choice.
     expect(events.filter(({ type }) => type?.endsWith('StateEntered')).length).toBeLessThanOrEqual(
-      replacements * 12 + 13,
+      replacements * 12 + 13 + (extra === undefined ? 0 : 1),
     );
   });
 
