@@ -55,6 +55,9 @@ afterEach(() => {
 });
 afterAll(() => cluster?.close());
 
+/** In the model of etcd. Without an election, the gap is the 0.2 s between two writes of the drill. */
+const shortestElectionSeconds = 0.3;
+
 const causingStates = {
   crash: 'Kill the etcd of the leader',
   freeze: 'Freeze the etcd and the agent of the leader',
@@ -108,7 +111,8 @@ describe('a cluster that works', () => {
     expect(report).toMatchObject({ verdict: 'passed', alarms: [] });
     const { writeGap, names, archiveLag, fullStrength } = (report as DrillReport).measurements;
     // A measurement that sees nothing would pass too.
-    expect(Math.min(writeGap.seconds, names.seconds, archiveLag.seconds)).toBeGreaterThan(0.5);
+    expect(writeGap.seconds).toBeGreaterThan(shortestElectionSeconds);
+    expect(Math.min(names.seconds, archiveLag.seconds)).toBeGreaterThan(0.5);
     expect([names.note, fullStrength.seconds >= seconds]).toEqual([undefined, true]);
     expect(await etcdPids()).toEqual(before);
   });
