@@ -7,6 +7,7 @@ import { startLoad } from '../../../infra/local/rehearse/load.ts';
 import { certificateOf } from '../support/authority.ts';
 import { clientIdentity } from '../support/clientIdentity.ts';
 import { createdCluster, type TestCluster, within } from '../support/cluster.ts';
+import { settled } from '../support/group.ts';
 import { setInRecord } from '../support/record.ts';
 import { startedSince, startsOf } from '../support/upgrade.ts';
 
@@ -50,8 +51,12 @@ test.each([
     expect(offered).toBeGreaterThan(500);
     const restarts = await startedSince(cluster, before);
     if (getMinorFacts(etcd).tls.reloads) expect([failed, errors, restarts]).toEqual([0, [], [0, 0, 0]]);
-    // Each member restarts, which fails its pending writes.
-    else expect([failed < offered / 20, restarts]).toEqual([true, [1, 1, 1]]);
+    else {
+      // Each member restarts, which fails its pending writes.
+      expect([failed < offered / 20, restarts]).toEqual([true, [1, 1, 1]]);
+      // The last member shows its new certificate before it serves.
+      await settled(cluster, 3);
+    }
     for (const { status } of await cluster.members()) expect(status?.health).toEqual({ verdict: 'healthy' });
   } finally {
     await cluster.close();
