@@ -3,6 +3,7 @@ import { expect, test } from '@jest/globals';
 import { read, write } from '../../../infra/local/rehearse/kv.ts';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';
 import { errorsOf, startGoLoad } from '../../goLoad/load.ts';
+import { expectLabelled } from '../../jest/expectations.ts';
 import { onTestFinished } from '../../jest/lifecycle.ts';
 import { archived, terminateThroughEc2 } from '../support/archive.ts';
 import { createdCluster, prepareTestCluster, type TestCluster, within } from '../support/cluster.ts';
@@ -48,9 +49,12 @@ test('status warns first and explains the crashes then, and the members hold all
   await deployThisRelease(cluster);
   // The new default has not changed the running cluster.
   for (const { status } of await settled(cluster, 3)) expect(status?.etcd.starts).toBe(1);
-  await within(120_000, 'an archive that has caught up', async () => (await problemsNow(cluster)).length === 0);
+  // The archive can be behind after the load, which `status` reports only after a minute.
+  await archived(cluster);
+  await within(120_000, 'a status without problems', async () => (await problemsNow(cluster)).length === 0);
   const warned = await startCli(cluster, 'status').ended;
-  expect([warned.code, warned.stdout]).toEqual([0, expect.stringContaining('"boundLog": true')]);
+  expectLabelled(warned.code, warned.stdout).toBe(0);
+  expect(warned.stdout).toContain('"boundLog": true');
 
   const limit = limitMemory(cluster, memoryMiB);
   await within(120_000, 'crashes at each start', async () =>
