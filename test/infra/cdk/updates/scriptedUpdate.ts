@@ -88,6 +88,7 @@ export async function createStack(template: Template): Promise<Deployed> {
     DescribeInstanceTypes: { InstanceTypes },
     DescribeInstanceTypeOfferings: { InstanceTypeOfferings },
     DescribeAvailabilityZones: { AvailabilityZones: zones.map((ZoneName) => ({ ZoneName })) },
+    DescribeAutoScalingGroups: { AutoScalingGroups: [] },
     ListHostedZonesByVPC: {},
     DescribeTable: awsError('ResourceNotFoundException'),
     GetBucketLocation: awsError('NoSuchBucket'),
