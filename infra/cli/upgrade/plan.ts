@@ -31,7 +31,9 @@ export function planText({
     );
   if (hops.length === 0) return `Plan: every member of ${cluster} already runs ${to}`;
   const count = `${hops.length} ${hops.length === 1 ? 'hop' : 'hops'}`;
-  const resumed = resumedFrom === null ? '' : `, resuming the upgrade that started ${resumedFrom}`;
+  const isRollBack = hops[0]?.kind === 'rollBack';
+  const way = isRollBack ? 'rolling back' : 'resuming';
+  const resumed = resumedFrom === null ? '' : `, ${way} the upgrade that started ${resumedFrom}`;
   return [
     `Plan: cluster ${cluster} from ${from} to ${to} in ${count}, about ${aboutText(estimatedSeconds * 1000)}${resumed}`,
     ...hops.flatMap((hop, index) => [`  ${index + 1}. ${hopText(hop)}`, ...hop.gates.map(gateText)]),
@@ -43,7 +45,7 @@ export function planText({
         leads ? 'leader' : '',
       ]),
     ),
-    `  Last backup: ${lastBackup === null ? 'none yet' : `${lastBackup.at}, ${lastBackup.key}`}; ${hops.some(changesMinor) ? 'another one is made before each minor release' : `a ${hops[0]?.kind === 'rollBack' ? 'rollback' : 'patch release'} needs none`}`,
+    `  Last backup: ${lastBackup === null ? 'none yet' : `${lastBackup.at}, ${lastBackup.key}`}; ${hops.some(changesMinor) ? 'another one is made before each minor release' : `a ${isRollBack ? 'rollback' : 'patch release'} needs none`}`,
     `  Releases: ${releases.map((one) => `${one.version} (${sources[one.from]})`).join(', ')}`,
     ...(space
       ? [`  Space: ${space.member} needs ${sizeText(space.neededBytes)}, and has ${sizeText(space.freeBytes)} free`]

@@ -28,6 +28,14 @@ test('the plan contains hops, gates, order, releases and the estimated time', ()
   expect(planText({ ...plan, hops: [], order: [] })).toMatch(/^Plan: abandon the upgrade of night/);
 });
 
+test('the plan of a rollback does not say that it resumes the upgrade', () => {
+  const halted = { ...plan, resumedFrom: '2026-12-17T14:02:10Z' };
+  expect(planText(halted)).toContain('resuming the upgrade that started 2026-12-17T14:02:10Z');
+  const rollback = planText({ ...halted, hops: [{ ...minor, kind: 'rollBack', from: minor.to, to: minor.from }] });
+  expect(rollback).not.toContain('resuming');
+  expect(rollback).toContain('2026-12-17T14:02:10Z');
+});
+
 test('an upgrade is shown hop by hop and member by member', () => {
   const upgrade = new SimulatedUpgrade().begun().hop(patch, 0, 2);
   upgrade.step('entered', 'Install the release on every member').step('entered', 'Install the release');
