@@ -88,6 +88,6 @@ test('the command prints its usage, and exits with 2 and one line for an invalid
     });
   const help = run('--help');
   expect([help.status, help.stdout]).toEqual([0, expect.stringContaining('--to X.Y.Z')]);
-  const { status, stdout, stderr } = run('--to', '3.6');
-  expect([status, stdout, stderr.trim().split('\n').length]).toEqual([2, '', 1]);
+  const { status, stdout, stderr } = run('--to', 'three');
+  expect([status, stdout, stderr.trim().split('\n')]).toEqual([2, '', [expect.stringMatching(/^.*--to .*allowed/)]]);
 });

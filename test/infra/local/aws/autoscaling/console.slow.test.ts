@@ -15,11 +15,11 @@ const first = () => aws.localAws.services.ec2.instances()[0];
 const desired = () => aws.localAws.services.autoscaling.group(groupName)?.desiredCapacity;
 
 const expectStarts = (count: number) =>
-  waitFor(() =>
-    expect(
-      readFileSync(join(aws.localAws.context.folder, 'instances', id, 'starts'), 'utf8').match(/\n/g),
-    ).toHaveLength(count),
-  );
+  waitFor(() => {
+    // The file is empty for a moment after it is created.
+    const starts = readFileSync(join(aws.localAws.context.folder, 'instances', id, 'starts'), 'utf8');
+    expect(starts.match(/\n/g) ?? []).toHaveLength(count);
+  });
 
 /** Waits for the first instance's state in EC2, and for the lifecycle states of the group. */
 const expectStates = (inEc2: string, ...inGroup: readonly string[]) =>
