@@ -50,11 +50,7 @@ test('every page that a warning names has a title that is more than its anchor',
 
 test('a short name has the zone and as much of the id as makes it unique', () => {
   const ids = ['i-0aaaaaaaaaaa13f2c', 'i-0bbbbbbbbbbb23f2c', 'i-0ccccccccccc39e01'];
-  expect(ids.map((id) => shortName(id, 'eu-west-1a', ids))).toEqual([
-    'eu-west-1a/13f2c',
-    'eu-west-1a/23f2c',
-    'eu-west-1a/9e01',
-  ]);
-  expect(shortName('i-0ccccccccccc39e01')).toBe('i-…9e01');
+  expect(ids.map((id) => shortName(id, 'eu-west-1a', ids))).toEqual(['1a-13f2c', '1a-23f2c', '1a-9e01']);
+  expect(shortName('i-0ccccccccccc39e01')).toBe('…9e01');
   expect(shortName('etcd-old-2', null, ids)).toBe('etcd-old-2');
 });
