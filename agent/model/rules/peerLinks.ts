@@ -2,6 +2,7 @@
  * Finds the broken links between regions. In three regions, one link can fail unnoticed while the leader is in the
  * third region. The quorum needs that link as soon as the leader's region fails. Pure.
  */
+import type { Link } from './assessment.ts';
 
 /**
  * Returns the ids of the members with which etcd has a connection; null if it reports none, as releases without the
@@ -11,6 +12,19 @@
 export function parseConnectedPeers(page: string): readonly string[] | null {
   const lines = [...page.matchAll(/^etcd_network_active_peers\{[^}]*Remote="([0-9a-f]+)"[^}]*\} (\S+)$/gm)];
   return lines.length === 0 ? null : lines.flatMap(([, id = '', active]) => (Number(active) > 0 ? id : []));
+}
+
+/** What a member's agent reports about the links to its peers, by their ids in etcd. */
+export interface PeerReport {
+  /** The voters with which its etcd has no connection. Absent: none, or unknown. */
+  readonly unconnectedPeers?: readonly string[] | undefined;
+}
+
+/** Returns the links of which these members know something. */
+export function listLinks(members: readonly (PeerReport & { readonly id: string })[]): readonly Link[] {
+  return members.flatMap(({ id: from, unconnectedPeers = [] }) =>
+    unconnectedPeers.map((to): Link => ({ from, to, raft: 'no', peerPort: 'unknown' })),
+  );
 }
 
 /** A voter that serves. */
