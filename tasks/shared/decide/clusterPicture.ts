@@ -1,0 +1,200 @@
+/** Turns what AWS and the agents report into the members that #model/rules/assessment.ts judges. Pure. */
+
+import { type AdoptionPhase, isMixed } from '#model/record/adoption.ts';
+import {
+  type Assessment,
+  assess,
+  type ClusterPicture,
+  type Link,
+  type Member,
+  type MemberList,
+  type ObservedState,
+} from '#model/rules/assessment.ts';
+import { listLinks } from '#model/rules/peerLinks.ts';
+import { regionOfZone } from '#model/rules/regions.ts';
+import type { Description } from '../../../agent/protocol.ts';
+import type { MemberReport } from './memberReports.ts';
+
+export interface SeenInstance {
+  readonly instanceId: string;
+  /** Empty: unknown. */
+  readonly zone: string;
+  /** State in EC2. Absent: unknown. */
+  readonly state?: string | undefined;
+  readonly isTerminated?: boolean;
+  /** Null if it did not answer. */
+  readonly agent: Description | null;
+}
+
+/** What the table knows about the members that AWS and the agents do not show. */
+export interface RecordedMembers {
+  /** The voters that agents have noted, whose etcd lists none after a restart without a quorum. */
+  readonly lists: readonly (readonly string[])[];
+  /** By instance id. */
+  readonly zones: Readonly<Record<string, string>>;
+  readonly givenUpRegions: readonly string[];
+}
+
+/** `status` and the halts read the same facts, so that they give the same advice. */
+export interface SeenCluster {
+  /** Of the regions that answer, with the instances that are terminating or detached. */
+  readonly group: { readonly desired: number; readonly instances: readonly SeenInstance[] };
+  /** Those that were not given up, the home first. Absent for one region. `unknown`: only one of several is seen. */
+  readonly regions?: readonly { readonly region: string; readonly members: number }[] | 'unknown';
+  readonly silent: readonly { readonly region: string }[];
+  readonly recorded?: RecordedMembers | undefined;
+  /** Its instances stand for the voters if no agent knows those. */
+  readonly lock?: { readonly instances?: readonly string[] } | null;
+  readonly adoption?: AdoptionPhase | 'none' | undefined;
+}
+
+type ListedMembers = NonNullable<Description['member']>['members'];
+
+/** Returns whether etcd reports that it has no leader, or has restarted and cannot report that. */
+export const lacksLeader = ({ seesNoLeader, diagnosis }: Description): boolean =>
+  seesNoLeader === true || diagnosis?.awaitsLeader === true;
+
+/** Returns whether etcd runs, but its agent knows neither its leader nor that it has none. */
+export function isBlind(agent: Description): boolean {
+  if (lacksLeader(agent)) return false;
+  const { etcd, member, phase, seesNoLeader } = agent;
+  return etcd.pid !== null && phase !== 'crashLooping' && seesNoLeader === false && member?.leaderId == null;
+}
+
+export function waitsToJoin(agent: Description | null): boolean {
+  return (agent?.phase === 'joining' || agent?.phase === 'awaitingJoin') && agent.etcd.pid === null;
+}
+
+export function isStopped({ state }: Pick<SeenInstance, 'state'>): boolean {
+  return state === 'stopping' || state === 'stopped';
+}
+
+export function hasUnusableData({ answersReads, diagnosis }: Description): boolean {
+  const { condition, cause } = diagnosis ?? {};
+  return !answersReads && (condition === 'damaged' || (condition === 'hung' && cause === 'disk'));
+}
+
+/** Returns the member list of the quorum; null if no agent has shown that there is one. */
+export function listCurrentMembers(instances: readonly Pick<SeenInstance, 'agent'>[]): ListedMembers | null {
+  return findServingView(instances)?.members ?? null;
+}
+
+function findServingView(instances: readonly Pick<SeenInstance, 'agent'>[]): Description['member'] {
+  const serving = instances.flatMap(({ agent }) => (agent?.answersReads && agent.member ? agent.member : []));
+  return serving.find(({ isLeader }) => isLeader) ?? serving[0] ?? null;
+}
+
+export const assessCluster = (seen: SeenCluster): Assessment => assess(drawPicture(seen));
+
+/** For a caller that has only the answers of agents. Members without an instance among them count as lost. */
+export function toSeenCluster(reports: readonly MemberReport[]): SeenCluster {
+  const instances = reports.map(({ instanceId, description: agent }) => ({
+    instanceId,
+    zone: agent?.zone ?? '',
+    agent,
+  }));
+  return { group: { desired: 0, instances }, silent: [] };
+}
+
+/** A member's key is its name, which is the id of its instance. One that has not started has its id in etcd. */
+export function drawPicture(seen: SeenCluster): ClusterPicture & { readonly links: readonly Link[] } {
+  const { instances } = seen.group;
+  const listed = instances.flatMap(({ agent }) => agent?.member?.members ?? []);
+  const getKey = (id: string): string => listed.find((one) => one.id === id && one.name !== '')?.name ?? id;
+  const current = findServingView(instances);
+  const reported = current ? [current.members] : instances.map(({ agent }) => agent?.member?.members ?? []);
+  const known = [
+    ...reported.map((list) => list.map(({ id, isLearner }) => ({ id: getKey(id), isLearner }))),
+    ...(current ? [] : (seen.recorded?.lists ?? []).map(toMemberList)),
+  ].filter(({ length }) => length > 0);
+  const guessed = known.length > 0 || seen.regions === 'unknown' ? null : guessVoters(seen);
+  const unstarted = listed.filter(({ id }) => getKey(id) === id).map(({ id }) => id);
+  const observed = instances.map((instance) => observeInstance(instance, seen));
+  const withoutInstance = [...new Set(known.flat().map(({ id }) => id))]
+    .filter((id) => observed.every((one) => one.id !== id))
+    .map((id) =>
+      unstarted.includes(id) || id.startsWith(unnamedPrefix)
+        ? observeUnstarted(id, seen, current !== null)
+        : observeWithoutInstance(id, seen),
+    );
+  const reporters = instances.flatMap(({ instanceId, agent }) => (agent ? { ...agent, id: instanceId } : []));
+  return {
+    members: [...observed, ...withoutInstance, ...(guessed ?? [])],
+    lists: guessed === null ? known : [guessed],
+    links: listLinks(reporters).map((link) => ({ ...link, to: getKey(link.to) })),
+    leaderId: current?.leaderId && getKey(current.leaderId),
+  };
+}
+
+const unnamedPrefix = 'unnamed member ';
+
+/** @param names empty for a member that has not started */
+export function toMemberList(names: readonly string[]): MemberList {
+  return names.map((name, at) => ({ id: name || `${unnamedPrefix}${at + 1}` }));
+}
+
+function observeInstance(instance: SeenInstance, seen: SeenCluster): Member {
+  const { instanceId: id, zone, agent } = instance;
+  const region = regionOfZone(zone);
+  const place = { id, zone: zone || null, region };
+  if (agent !== null) return { ...place, state: observeAgent(agent) };
+  if (instance.isTerminated || instance.state === 'shutting-down' || instance.state === 'terminated')
+    return { ...place, state: 'lost' };
+  if (isStopped(instance)) return { ...place, state: 'down' };
+  return { ...place, state: 'unknown', isBeyondReach: !canRecoveryStop(region, seen) };
+}
+
+export function observeAgent(agent: Description): ObservedState {
+  const { answersReads, etcd, phase, member, diagnosis, holdsData } = agent;
+  if (answersReads) return 'serving';
+  if (phase === 'left' || (waitsToJoin(agent) && !holdsData)) return 'lost';
+  // Between its crashes, etcd has a process but answers nothing.
+  if (etcd.pid === null || (phase === 'crashLooping' && member === null)) return 'down';
+  if (hasUnusableData(agent) && member?.leaderId == null) return 'down';
+  if (lacksLeader(agent)) return 'leaderless';
+  if (diagnosis?.isProgressing) return 'slow';
+  return isBlind(agent) && diagnosis?.condition !== 'catchingUp' ? 'unknown' : 'failing';
+}
+
+/** A recovery terminates the instances at home whose agents do not answer. */
+function canRecoveryStop(region: string | null, { regions, silent }: SeenCluster): boolean {
+  if (regions === undefined) return true;
+  return regions !== 'unknown' && region === regions[0]?.region && silent.every((one) => one.region !== region);
+}
+
+/** Without a quorum, the others do not learn that it has started. */
+function observeUnstarted(id: string, { regions }: SeenCluster, isListCurrent: boolean): Member {
+  return isListCurrent ? { id, state: 'down' } : { id, state: 'unknown', isBeyondReach: regions !== undefined };
+}
+
+function observeWithoutInstance(id: string, seen: SeenCluster): Member {
+  const { group, regions, silent, recorded, adoption = 'none' } = seen;
+  const foreign = group.instances.flatMap(({ agent }) => agent?.foreignMembers ?? []).find(({ name }) => name === id);
+  if (foreign !== undefined) return { id, state: foreign.healthy ? 'serving' : 'down' };
+  const zone = recorded?.zones[id] ?? null;
+  const region = regionOfZone(zone ?? '');
+  const unread = [...silent.map((one) => one.region), ...(recorded?.givenUpRegions ?? [])];
+  const mayBeThere = region === null ? silent.length > 0 : unread.includes(region);
+  if (regions === 'unknown' || mayBeThere) return { id, zone, region, state: 'unknown', isBeyondReach: true };
+  // Without a leader, no agent reports the old members of an adoption.
+  const mayBeOld = zone === null && adoption !== 'none' && isMixed({ phase: adoption });
+  return { id, zone, region, state: mayBeOld ? 'unknown' : 'lost' };
+}
+
+/** Stands for the member list if no agent knows it: the instances that may have data, and what the settings intend. */
+function guessVoters(seen: SeenCluster): readonly Member[] {
+  const { group, lock, regions = [], silent } = seen;
+  const withData = group.instances.filter(({ agent }) => !waitsToJoin(agent)).map(({ instanceId }) => instanceId);
+  const named = (silent.length === 0 && lock?.instances?.length ? lock.instances : withData).map((id) => {
+    const instance = group.instances.find(({ instanceId }) => instanceId === id);
+    return instance === undefined ? observeWithoutInstance(id, seen) : observeInstance(instance, seen);
+  });
+  const unlisted = (regions === 'unknown' ? [] : regions)
+    .filter(({ region }) => silent.some((one) => one.region === region))
+    .filter(({ region }) => group.instances.every(({ zone }) => regionOfZone(zone) !== region))
+    .flatMap(({ region, members }) =>
+      Array.from({ length: members }, () => ({ region, state: 'unknown' as const, isBeyondReach: true })),
+    );
+  const missing = Array.from({ length: group.desired - named.length }, () => ({ state: 'lost' as const }));
+  return [...named, ...[...unlisted, ...missing].map((one, at) => ({ ...one, id: `${unnamedPrefix}${at + 1}` }))];
+}
