@@ -113,14 +113,13 @@ function readPurpose(name: MachineName): string {
   return `${purpose}.`;
 }
 
-function formatFields({ fields, aliases = {} }: MachineInput): string {
+function formatFields({ fields }: MachineInput): string {
   const rows = Object.entries(fields()).map(([name, field]) => {
     const { wrapped, default: constant } = field as Field;
     const [text = '', computed = ''] = (v.getDescription(wrapped) ?? '').split(/ ?Default: /);
     const usual = constant === undefined ? computed : formatCode(JSON.stringify(constant));
-    const earlier = Object.keys(aliases).filter((alias) => aliases[alias] === name);
     const allowed = wrapped.message?.replace('a whole number from ', '') ?? '';
-    return [[name, ...earlier].map(formatCode).join(' or '), usual, allowed, text];
+    return [formatCode(name), usual, allowed, text];
   });
   return formatTable(['field', 'default', 'allowed', 'description'], rows);
 }

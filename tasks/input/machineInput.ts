@@ -47,8 +47,6 @@ interface Definition<Entries extends v.ObjectEntries, Checked> {
    * @param nowMs as in `time`
    */
   readonly fields: (nowMs?: number) => Entries;
-  /** Earlier names of fields, with their present ones. */
-  readonly aliases?: Readonly<Record<string, string>>;
   /** Whether unknown fields, and inputs that are no object, are accepted. */
   readonly ignoresOthers?: true;
   /**
@@ -82,9 +80,7 @@ export function machineInput<Entries extends v.ObjectEntries, Checked>(
   const parse = (input: unknown, nowMs?: number) => {
     try {
       const entries = definition.fields(nowMs);
-      const typed = definition.ignoresOthers
-        ? { ...(input as Fields) }
-        : pickKnownFields(input, Object.keys(entries), definition.aliases);
+      const typed = definition.ignoresOthers ? { ...(input as Fields) } : pickKnownFields(input, Object.keys(entries));
       const parsed = v.safeParse(v.object(entries), typed, { abortEarly: true });
       if (!parsed.success) throw toInputFault(parsed.issues[0]);
       const plain = Object.entries(parsed.output).filter(([name]) => name in typed);
@@ -112,25 +108,19 @@ export function machineInput<Entries extends v.ObjectEntries, Checked>(
 /** The console links an execution to the one in this field of its input (the CDK's `associateWithParent`). */
 export const parentField = 'AWS_STEP_FUNCTIONS_STARTED_BY_EXECUTION_ID';
 
-/** Returns the fields under their present names. The AWS console fills every new input with a `Comment`. */
-function pickKnownFields(
-  input: unknown,
-  names: readonly string[],
-  aliases: Readonly<Record<string, string>> = {},
-): Fields {
+/** Returns the input's own fields. The AWS console fills every new input with a `Comment`. */
+function pickKnownFields(input: unknown, names: readonly string[]): Fields {
   if (typeof input !== 'object' || input === null || Array.isArray(input))
     throw new InputFault('input', `is ${formatValue(input)}; allowed: a JSON object`);
   const bytes = new TextEncoder().encode(JSON.stringify(input)).length;
   if (bytes > mostBytes) throw new InputFault('input', `has ${bytes} bytes; allowed: at most ${mostBytes}`);
   const fields: Record<string, unknown> = {};
-  for (const [typed, value] of Object.entries(input)) {
-    if (typed === 'Comment' || typed === parentField || value === undefined) continue;
-    const name = Object.hasOwn(aliases, typed) ? String(aliases[typed]) : typed;
+  for (const [name, value] of Object.entries(input)) {
+    if (name === 'Comment' || name === parentField || value === undefined) continue;
     if (!names.includes(name)) {
-      const problem = `is an unknown field; allowed: ${names.join(', ')}. ${didYouMean(findNearest(typed, names))}`;
-      throw new InputFault(shorten(typed), problem.trim());
+      const problem = `is an unknown field; allowed: ${names.join(', ')}. ${didYouMean(findNearest(name, names))}`;
+      throw new InputFault(shorten(name), problem.trim());
     }
-    if (name in fields) throw new InputFault(name, 'is given twice, once under its earlier name');
     fields[name] = value;
   }
   return fields;

@@ -4,7 +4,6 @@ import { regions } from '../aws/regions.ts';
 import type { Handler } from '../operations.ts';
 import { withSummary } from '../shared/decide/withSummary.ts';
 import { dispatch, type HandlersOf, type TaskEvent } from '../shared/dispatch.ts';
-import { withFormerNames } from '../shared/formerNames.ts';
 import { withWaysOut } from '../shared/haltFacts.ts';
 import * as memberWaits from '../shared/memberWaits.ts';
 import * as resumable from '../shared/resumable.ts';
@@ -41,8 +40,7 @@ const tasks: HandlersOf<'regions'> = {
   recordTiming,
   checkRegionChange: async ({ request }) => readRegionRequest(request, regions().length),
   checkRegionRedrive,
-  // Only a dry run returns its plan. Other executions store parts of it in the record.
-  planRegionChange: (input) => (input.request.dryRun ? withFormerNames(plan) : plan)(input),
+  planRegionChange: plan,
   beginRegionChange,
   enableRegion,
   changeTiming,
@@ -52,8 +50,8 @@ const tasks: HandlersOf<'regions'> = {
   addMember,
   removeMember,
   disableRegion,
-  finishRegionChange: withFormerNames(finishRegionChange),
-  abandonRegionChange: withFormerNames(abandonRegionChange),
+  finishRegionChange,
+  abandonRegionChange,
 };
 
 export const handler = (event: TaskEvent): Promise<unknown> => dispatch(tasks, event);

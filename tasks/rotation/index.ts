@@ -1,7 +1,6 @@
 /** The Lambda function of RotateInstances and Maintenance. */
 import { maintenance } from '../maintenance/index.ts';
 import { dispatch, type HandlersOf, type TaskEvent } from '../shared/dispatch.ts';
-import { withFormerNames } from '../shared/formerNames.ts';
 import * as resumable from '../shared/resumable.ts';
 import * as underLock from '../shared/underLock.ts';
 import { warnOfClients } from '../shared/warnOfClients.ts';
@@ -19,9 +18,9 @@ const tasks: HandlersOf<'rotation'> = {
   ...maintenance,
   checkRotation: async ({ request }) => rotationInput.read(request),
   checkRotationRedrive,
-  planRotation: withFormerNames(warnOfClients(planRotation, ({ order }) => order.map(({ instanceId }) => instanceId))),
+  planRotation: warnOfClients(planRotation, ({ order }) => order.map(({ instanceId }) => instanceId)),
   beginRotation: withTrialCleanUp(replacement.beginRotation),
-  restoreGroup: withFormerNames(withTrialCleanUp(replacement.restoreGroup)),
+  restoreGroup: withTrialCleanUp(replacement.restoreGroup),
   judgeCluster,
 };
 

@@ -2,7 +2,6 @@
 
 import { readGroups } from '../aws/group.ts';
 import { dispatch, type HandlersOf, type TaskEvent } from '../shared/dispatch.ts';
-import { withFormerNames } from '../shared/formerNames.ts';
 import { chooseNextMember } from '../shared/nextMember.ts';
 import { resumeAndReleaseLock, suspendRebalancing } from '../shared/rebalancing.ts';
 import * as underLock from '../shared/underLock.ts';
@@ -33,9 +32,7 @@ const tasks: HandlersOf<'tls'> = {
   chooseTransport,
   finishTlsMigration,
   checkAuthorityRotation: async ({ request }) => authorityInput.read(request),
-  planAuthorityRotation: withFormerNames(
-    warnOfClients(planAuthorityRotation, ({ members }) => members.map(({ member }) => member)),
-  ),
+  planAuthorityRotation: warnOfClients(planAuthorityRotation, ({ members }) => members.map(({ member }) => member)),
 };
 
 export const handler = (event: TaskEvent): Promise<unknown> => dispatch(tasks, event);

@@ -4,7 +4,6 @@ import type { Handler } from '../operations.ts';
 import { replacement } from '../rotation/replacement.ts';
 import { withSummary } from '../shared/decide/withSummary.ts';
 import { dispatch, type HandlersOf, type TaskEvent } from '../shared/dispatch.ts';
-import { withFormerNames } from '../shared/formerNames.ts';
 import { withWaysOut } from '../shared/haltFacts.ts';
 import { resumeAndReleaseLock } from '../shared/rebalancing.ts';
 import * as resumable from '../shared/resumable.ts';
@@ -44,7 +43,7 @@ const tasks: HandlersOf<'upgrade'> = {
   releaseLock: resumeAndReleaseLock,
   checkUpgrade,
   checkUpgradeRedrive,
-  planUpgrade: withFormerNames(withWaysOut(planWithSummary)),
+  planUpgrade: withWaysOut(planWithSummary),
   beginUpgrade,
   chooseHop,
   awaitHealthyCluster,

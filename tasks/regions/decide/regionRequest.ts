@@ -16,7 +16,6 @@ const usualRoundTripMs = 200;
 
 export const regionInput = machineInput({
   example: { addRegion: 'eu-central-1', homeMembers: 2, secondMembers: 1, dryRun: true },
-  aliases: { remoteMembers: 'secondMembers' },
   fields: () => ({
     addRegion: field(region, 'The region that gets members. It must not be the home region.'),
     leaveRegion: field(region, 'The region that loses all members.'),

@@ -13,7 +13,6 @@ const ids = `"all", or a list of 1 to ${mostInstances} different instance ids`;
 
 export const rotationInput = machineInput({
   example: { reason: 'new machine image', dryRun: true },
-  aliases: { pauseBetweenSeconds: 'pauseBetweenMembersSeconds' },
   fields: () => ({
     reason: field(
       v.pipe(v.string(text), v.regex(/\S/, text), v.maxLength(longestReason, text)),

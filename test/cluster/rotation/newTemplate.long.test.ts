@@ -80,14 +80,13 @@ describe('RotateInstances', () => {
     expect(await launchedFrom()).toEqual(new Set(['version 2, m6i.xlarge']));
     for (const id of before.instances) expect(after.instances).not.toContain(id);
     const report = JSON.parse(end.output ?? '{}') as {
-      replaced: { old: string; newMember: string; successor: string }[];
+      replaced: { old: string; newMember: string }[];
     };
     // A fourth replacement balances the zones, if that is needed.
     const [planned, extra] = [report.replaced.slice(0, 3), report.replaced[3]];
     const lasting = report.replaced.filter(({ newMember }) => newMember !== extra?.old);
     expect(planned.map(({ old }) => old).sort()).toEqual(before.instances);
     expect(lasting.map(({ newMember }) => newMember).sort()).toEqual(after.instances);
-    expect(lasting.map(({ successor }) => successor).sort()).toEqual(after.instances);
     expect(await listUsedZones(cluster)).toHaveLength(3);
     expect(planned.at(-1)?.old).toBe(led);
     expect(await archiveIn(cluster)).toBe(archive);

@@ -68,7 +68,7 @@ export function planTests(): void {
     expect(await plan(task)).toEqual({ ...planned, warnings: [expect.stringMatching(/unknown whether.*Refused/)] });
   });
 
-  test('npm run upgrade shows the warning with the plan', async () => {
+  test('etcd-appliance upgrade shows the warning with the plan', async () => {
     await Promise.all([created(), recordExpiredClient()]);
     expect(planText(await plan('planUpgrade', { to: '3.5.34' }))).toMatch(expiredClientWarning);
   });
@@ -97,7 +97,7 @@ export function planTests(): void {
     setMember({ unwell: 'i-2 lags' });
     expect(await plan('planUpgrade', { action: 'resume', to: '' })).toMatchObject({
       releases: [{ version: '3.5.99', from: 'official' }],
-      lastBackup: { key: 'backup', at: 'then', madeAt: 'then' },
+      lastBackup: { key: 'backup', at: 'then' },
     });
   });
 
@@ -119,13 +119,6 @@ export function planTests(): void {
     await fails(plan(task, { action: 'abandon' }), 'PreflightFailed', `${running.holder} has held`);
     await created(failed);
     expect(await plan(task, { action: 'abandon' })).toMatchObject(planned);
-  });
-
-  test('the plan of a dry run also has the names of version 0.1, but not one that is recorded', async () => {
-    await created(failed, halted);
-    const abandon = (dryRun: boolean) => plan('planRegionChange', { action: 'abandon', dryRun });
-    expect(await abandon(true)).toMatchObject({ second, remote: second, to: { second: 1, remote: 1 } });
-    expect(await abandon(false)).not.toHaveProperty('to.remote');
   });
 
   test('without a halted operation, only a lock that was left behind can be abandoned', async () => {
@@ -167,7 +160,7 @@ export function planTests(): void {
   test('a rotation resumes that of an ended execution', async () => {
     const rotation = { reason: 'new image', beganAt: 'then', instances: ['i-2'], desiredCapacity: 1, replaced: [] };
     await created(failed, { rotation });
-    expect(await plan('planRotation')).toMatchObject({ resumedFrom: 'then', goesOnWith: 'then' });
+    expect(await plan('planRotation')).toMatchObject({ resumedFrom: 'then' });
   });
 
   test('members move to a second region only after its network was checked', async () => {
