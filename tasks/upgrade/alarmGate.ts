@@ -17,7 +17,6 @@ import {
 } from '../shared/decide/alarmStates.ts';
 import { stayingIds } from '../shared/decide/group.ts';
 import type { MemberReport } from '../shared/decide/memberReports.ts';
-import { formatWays } from '../shared/decide/wayOut.ts';
 import { amendLock, renewLease } from '../shared/lease.ts';
 import { readOwnRecord, writeOwnRecord } from '../shared/operationRecord.ts';
 import { describeMembers } from '../shared/queryAgents.ts';
@@ -145,9 +144,7 @@ export async function recordCrash(holder: LockHolder, what: string): Promise<voi
 async function recordHalt(input: LockHolder, record: UpgradeRecord, alarms: readonly string[]): Promise<AlarmHalt> {
   const at = new Date().toISOString();
   const back = chooseWayBack(record, await describeAll(input));
-  const text = back === null ? 'No member has a new release, so none has to go back' : formatWays([back]);
-  const wayBack = { text, ...(back?.kind === 'back' && { input: back.input }) };
-  const alarmHalt: AlarmHalt = { alarms, at, ...(back === null && { isUntouched: true }), wayBack };
+  const alarmHalt: AlarmHalt = { alarms, at, ...(back === null && { isUntouched: true }) };
   await writeOwnRecord({ ...record, hasAlarmFired: true });
   await renewLease(input, ({ bake: _, ...lock }) => ({ ...lock, alarmHalt }));
   return alarmHalt;

@@ -23,15 +23,6 @@ export interface AlarmHalt {
   readonly at: string;
   /** The upgrade had changed nothing yet. Earlier releases do not note that. */
   readonly isUntouched?: true;
-  /** The advice at that time. Only the commands and tasks of earlier releases read it, since it goes stale. */
-  readonly wayBack: WayBack;
-}
-
-interface WayBack {
-  /** Sentences for the operator, without the last full stop. */
-  readonly text: string;
-  /** The input with which RollingUpgrade goes back. Absent if it cannot, or if no member was changed. */
-  readonly input?: { readonly action?: 'rollBack'; readonly to?: string; readonly strategy?: 'replace' };
 }
 
 export const defaultBakeSeconds = 300;

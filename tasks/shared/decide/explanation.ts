@@ -54,7 +54,7 @@ function findInnermostError(caught: Explanation): Explanation {
   return { error, cause: Status === 'ABORTED' ? [ended, text].filter(Boolean).join(': ') : splitSummary(text).details };
 }
 
-/** Separates the summary of a halt from its details. Other causes, and those of earlier releases, have only details. */
+/** Separates the summary of a halt from its details. Other causes have only details. */
 export function splitSummary(cause: string): { readonly summary: string | null; readonly details: string } {
   const end = /^(Halted|Step failed)\b/.test(cause) ? cause.indexOf(detailsMark) : -1;
   if (end === -1) return { summary: null, details: cause };
@@ -63,12 +63,7 @@ export function splitSummary(cause: string): { readonly summary: string | null; 
 
 /** Removes the inputs that continue a halted operation from its cause. The commands and the page give their own advice. */
 export function withoutLockAdvice(cause: string): string {
-  return (
-    cause
-      .replace(/\. The operation lock stays held: .*$/s, '')
-      // Earlier releases put the way back into the details of an alarm.
-      .replace(/(?<= fired during the upgrade)\. .*?(?= \(runbook: |$)/s, '')
-  );
+  return cause.replace(/\. The operation lock stays held: .*$/s, '');
 }
 
 /** Returns whether an explained cause is the stop of a nested execution, at any depth. */

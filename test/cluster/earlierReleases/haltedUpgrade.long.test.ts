@@ -18,7 +18,6 @@ import {
   lastOfFormatThree,
   lastWithStoredAdvice,
 } from '../support/olderSources.ts';
-import { lockOf } from '../support/record.ts';
 import { expectUpgraded, findRunning, threeHealthy } from '../support/upgrade.ts';
 
 const options = { members: 3, etcd: '3.5.31', tls: true };
@@ -106,7 +105,6 @@ test.each([
       return !/instance-not-reachable|member-not-healthy/.test(status.text) && status;
     });
     expect(/ upgrade --data \S+ ([^']+)'/.exec(text)?.[1]).toBe(advice);
-    expect(text).not.toContain((await lockOf(cluster))?.alarmHalt?.wayBack.text);
     expect(await startCli(cluster, 'upgrade', ...advice.split(' ')).ended).toMatchObject({ code: 0 });
     await expectUpgraded(cluster, etcd, 3);
   },

@@ -43,11 +43,10 @@ async function gateWith(alarm: object, items: Record<string, object | null> = { 
   await given({ settings: { alarmGate: { alarms: ['errors', 'latency'], bakeSeconds: 300 } }, ...items });
 }
 
-test('one firing alarm halts the upgrade, and the lock has the way back for earlier releases', async () => {
+test('one firing alarm halts the upgrade, and the lock names it', async () => {
   await gateWith(firing);
   await fails(check(), 'ApplicationAlarm', '"errors"');
-  const wayBack = { text: expect.stringContaining(from), input: { action: 'rollBack' } };
-  expect(await stored('lock')).toMatchObject({ alarmHalt: { alarms: ['errors'], wayBack } });
+  expect(await stored('lock')).toMatchObject({ alarmHalt: { alarms: ['errors'] } });
   expect(await stored('lock')).not.toHaveProperty('alarmHalt.isUntouched');
   expect(await stored('upgrade')).toMatchObject({ hasAlarmFired: true });
 });

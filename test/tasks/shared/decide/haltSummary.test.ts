@@ -85,9 +85,3 @@ test.each([
   expect(summary).not.toMatch(/Halted|Redrive/);
   expect(splitSummary(`${summary}${detailsMark}lost`).details).toBe('lost');
 });
-
-test('the commands leave out the way back that an earlier release has put into its cause', () => {
-  const fired = 'the alarm "errors" fired during the upgrade';
-  const cause = `${fired}. The way back is a rollback to etcd 3.5.31: start RollingUpgrade with {"action": "rollBack"} (runbook: docs/runbook.md#application-alarm)`;
-  expect(splitCause('FAILED', cause)).toEqual({ text: fired, headings: ['application-alarm'] });
-});

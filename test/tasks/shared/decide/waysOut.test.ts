@@ -18,6 +18,7 @@ import { factsOf, silentSurvey, surveyOf } from './surveys.ts';
 
 const holder = 'arn:aws:states:r:1:execution:etcd-main-RollingUpgrade:tonight';
 /** Its stored advice is wrong in most cases. */
+/** As release 1.4 has stored it, with its advice. */
 const alarmHalt = { alarms: ['errors'], at: '', wayBack: { text: 'stale', input: { action: 'rollBack' } } } as const;
 const alarm = { lock: { alarmHalt } };
 
