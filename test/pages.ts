@@ -14,13 +14,12 @@ export const pages = globSync(['*.md', 'docs/**/*.md', 'examples/*/*.md', 'infra
 
 /** Returns the anchors of the headings, as GitHub creates them, and those that keep old links working. */
 export function anchorsIn(text: string): string[] {
-  const ofHeadings = [...text.replace(/^```[\s\S]*?^```/gm, '').matchAll(/^#+ (.+)$/gm)].map(([, heading = '']) =>
+  return [...text.replace(/^```[\s\S]*?^```/gm, '').matchAll(/^#+ (.+)$/gm)].map(([, heading = '']) =>
     heading
       .toLowerCase()
       .replace(/[^\w -]/g, '')
       .replaceAll(' ', '-'),
   );
-  return [...ofHeadings, ...[...text.matchAll(/<a id="([^"]+)">/g)].map(([, id = '']) => id)];
 }
 
 /** Returns the indented lines of code. A line that ends with a backslash includes the next one. */

@@ -66,10 +66,6 @@ describe('links resolve', () => {
     return !existsSync(join(project, path)) || (anchor !== undefined && !anchorsIn(textOf(path)).includes(anchor));
   }
 
-  test('in the code of releases since 1.1, and to every released heading of the runbook', () => {
-    expect(textOf('test/releasedLinks.txt').trim().split('\n').filter(isBroken)).toEqual([]);
-  });
-
   test('in the sources', () => {
     const links = (sources + textOf('docs/monitoring/alerts.yml')).match(/(?<![\w/])docs\/[a-z/-]+\.md(#[a-z0-9-]+)?/g);
     expect([...new Set(links)].filter(isBroken)).toEqual([]);

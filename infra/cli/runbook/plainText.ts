@@ -39,7 +39,7 @@ function formatLine(line: string): readonly string[] {
 /** Text in italics is a part of a message, so it gets quotes. */
 function removeMarks(line: string): string {
   return line
-    .replaceAll(/^#+ |\*\*|<a id="[^"]*"><\/a>/g, '')
+    .replaceAll(/^#+ |\*\*/g, '')
     .replaceAll(/\[([^\]]+)\]\(([^)]+)\)/g, (_, text: string, link: string) => `${text} (${describeLink(link)})`)
     .replaceAll(/`([^`]+)`|(?<!\w)_([^_`]+)_(?!\w)/g, (_, code?: string, italics?: string) =>
       code === undefined ? `"${italics}"` : `'${code}'`,

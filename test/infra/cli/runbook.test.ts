@@ -18,9 +18,9 @@ const alarmRows = textOf('docs/monitoring.md')
   .filter((line) => /^\| `.*runbook\.md#/.test(line));
 const ofAlarms = new Set(headingsIn(alarmRows.join('\n') + textOf('docs/monitoring/alerts.yml')));
 
-test('it prints the steps for every heading that an alarm or a message names, or has named in a release', async () => {
+test('it prints the steps for every heading that an alarm or a message names', async () => {
   const sources = globSync('{agent,infra,tasks,workflows}/**/*.{ts,tsx}', { cwd: project }).map(textOf).join('\n');
-  const named = new Set([...ofAlarms, ...headings, ...headingsIn(sources + textOf('test/releasedLinks.txt'))]);
+  const named = new Set([...ofAlarms, ...headings, ...headingsIn(sources)]);
   expect(named.size).toBeGreaterThan(100);
   for (const heading of named) {
     const { stdout } = await runCommand(`runbook ${heading}`, 'pipe');
