@@ -47,8 +47,11 @@ export function answerCommands({ services, context }: Pick<LocalRegion, 'service
   const tables = ['ec2_instances', 'autoscaling_instances'].map((name) => documents(context.database, name));
   const replies: string[] = [];
   Object.assign(services.ssm.operations, {
-    SendCommand({ InstanceIds: [to], Parameters }: { InstanceIds: [string]; Parameters: { payload: [string] } }) {
-      const envelope: CommandEnvelope = JSON.parse(Buffer.from(Parameters.payload[0], 'base64').toString());
+    SendCommand({ InstanceIds: [to], Parameters }: { InstanceIds: [string]; Parameters?: { payload: [string] } }) {
+      // The document for queries has no parameters.
+      const envelope: CommandEnvelope = Parameters
+        ? JSON.parse(Buffer.from(Parameters.payload[0], 'base64').toString())
+        : { command: 'describe', id: 'query', input: {} };
       envelopes.push({ instanceId: to, ...envelope });
       const agent = agentOf(to);
       // Ends the time in which a task repeats its query.

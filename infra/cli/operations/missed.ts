@@ -1,6 +1,5 @@
 /** Finds what an execution has left undone although it has succeeded. The command then exits with 1. Pure. */
 
-import { declinedConfirmation } from '../../../tasks/adoption/decide/declined.ts';
 import { describeMissedKeys } from '../../../tasks/recovery/decide/keysSummary.ts';
 import { stateNames } from '../../../workflows/states/stateNames.ts';
 import type { Input, OperationName } from './table.ts';
@@ -15,14 +14,7 @@ interface Succeeded {
 
 /** Each returns what is undone and what not to do next, or false. */
 const checks: { readonly [Name in OperationName]?: (execution: Succeeded) => string | false } = {
-  backup: ({ output }) =>
-    output.backup === undefined &&
-    'No backup was made: a stack of version 1.0 only tests its archive. Deploy it first.',
-  adopt: ({ input, output: { declined, phase } }) =>
-    typeof declined === 'string'
-      ? declined
-      : // The stack of an earlier release reports only the phase.
-        input.confirm !== undefined && phase === 'serving' && declinedConfirmation,
+  adopt: ({ output: { declined } }) => typeof declined === 'string' && declined,
   'rotate ca': ({ output }) =>
     output.waitsFor !== undefined &&
     'The certificate authority is not replaced yet: members still trust the old one. Do not remove it from the CA files of clients, and do not deploy another certificateAuthorityGeneration. Renew the certificates of the listed clients first.',

@@ -6,7 +6,6 @@ const neededSettings: Readonly<Record<string, string>> = { MultiregionMigration:
 
 /** Returns null for a machine that every cluster has. */
 export function explainMissingMachine(machine: string, location: ClusterLocation): string | null {
-  if (machine === 'Drill') return 'this stack is of an earlier release, which has no drills: deploy it first';
   if (machine === 'MultiregionMigration' && 'data' in location) return describeLocalMigration(location.data);
   const setting = neededSettings[machine];
   return setting === undefined ? null : `this cluster has no ${machine}: deploy it with the setting ${setting} first`;

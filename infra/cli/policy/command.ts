@@ -41,10 +41,7 @@ export function parse(args: readonly string[]): Invocation {
   };
 }
 
-/** @throws Error if the stack is from a release without these policies */
 async function readOperatedCluster(outputs: Outputs): Promise<OperatedCluster> {
-  if (outputs.QueryDocumentName === undefined)
-    throw new Error('the stack is from an earlier release, for which the policy would not work: deploy it again first');
   const cluster = output(outputs, 'ClusterName');
   const [, partition = '', , home = '', account = ''] = output(outputs, 'ClusterBootstrapArn').split(':');
   const settings = await readItem(new DynamoDBClient({}), output(outputs, 'TableName'), cluster, 'settings');

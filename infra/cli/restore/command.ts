@@ -42,10 +42,9 @@ async function restore(request: Request, outputs: Outputs, file: string | null):
   const { input, json } = request;
   if (canAsk() && effectOf(request, input) !== false) {
     const planned = await execute({ ...request, input: { ...input, dryRun: true } }, outputs);
-    // Other failures can mean that the stack or its agents are of 1.0, which has no dry run.
-    if (planned.error === 'PreflightFailed') return showFailure(request, planned, false);
+    if (planned.status !== 'SUCCEEDED') return showFailure(request, planned, false);
     const context = { cluster: planned.cluster, input, typed: typedFor(request) };
-    const plan = restorePlan(planned.output as Restored | null, context, await readTimeBefore(planned));
+    const plan = restorePlan(planned.output as Restored, context, await readTimeBefore(planned));
     await confirm(planText(planInCommandWords(plan, 'restore', context.typed)));
   }
   const result = await execute(request, outputs);

@@ -19,19 +19,16 @@ export function describeOrigin({ at, deletedSince, deletedInRevision }: Restored
   return deletedSince === undefined ? `as of ${at}` : `deleted from ${deletedSince} to ${at}`;
 }
 
-/**
- * @param planned null: the stack has no dry run
- * @param beforeMs a time before the first write
- */
-export function restorePlan(planned: Restored | null, context: Context, beforeMs: number): Plan {
+/** @param beforeMs a time before the first write */
+export function restorePlan(planned: Restored, context: Context, beforeMs: number): Plan {
   const { cluster, input } = context;
-  const put = planned?.put;
+  const { put } = planned;
   const range = input.key === undefined ? input.prefix : input.key;
   const what = `the ${input.key === undefined ? 'keys below' : 'key'} ${quoteText(String(range))}`;
   const mayOverwrite = put?.overwritten !== 0;
   const overwritten = put?.overwritten === undefined ? 'the keys' : countText(put.overwritten, 'key');
   return {
-    title: `restore ${range === undefined ? 'keys' : what} in cluster ${cluster}${planned ? `, ${describeOrigin(planned)}` : ''}`,
+    title: `restore ${range === undefined ? 'keys' : what} in cluster ${cluster}, ${describeOrigin(planned)}`,
     steps: [],
     details: put
       ? paragraphs(
@@ -40,7 +37,7 @@ export function restorePlan(planned: Restored | null, context: Context, beforeMs
           labelledLines([['Space', put.space ? [sentence(spaceText(put.space))] : []]]),
         )
       : [],
-    warnings: [...(planned?.warnings ?? []), ...(put?.warnings ?? [])],
+    warnings: [...(planned.warnings ?? []), ...(put?.warnings ?? [])],
     changes: describeChanges(planned),
     lost: [
       mayOverwrite
@@ -51,8 +48,8 @@ export function restorePlan(planned: Restored | null, context: Context, beforeMs
   };
 }
 
-function describeChanges(planned: Restored | null): readonly string[] {
-  if (planned?.put === undefined) return ['The keys get their earlier values.'];
+function describeChanges(planned: Restored): readonly string[] {
+  if (planned.put === undefined) return ['The keys get their earlier values.'];
   const hasNoDeletion =
     (planned.deletedSince ?? planned.deletedInRevision) !== undefined && 'keys' in planned && planned.keys === 0;
   if (!hasNoDeletion) return countSentences(planned.put, 'would be');

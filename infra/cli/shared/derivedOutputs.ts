@@ -8,10 +8,6 @@ import type { DescribedStack } from './stack.ts';
 /** A pause does not need Step Functions, and must not wait for it. */
 const answerWithinMs = 5_000;
 
-/**
- * Returns the outputs that every release derives in the same way. A stack of 1.0 lacks the document for queries, for
- * which `describeAgent` then uses the other one.
- */
 export async function deriveOutputs(cluster: string, stack: DescribedStack): Promise<DescribedStack['outputs']> {
   const { partition, region, account } = stack;
   const states = new SFNClient({ region });

@@ -3,7 +3,7 @@
  * backup that for backups. Neither says anything about the other. Pure.
  */
 import { sumSeconds } from '../../../tasks/upgrade/decide/upgradeDuration.ts';
-import type { HopEstimate, UpgradePlan } from '../../../tasks/upgrade/tasks.ts';
+import type { HopEstimate } from '../../../tasks/upgrade/tasks.ts';
 import { currentHop, type HopProgress, type Progress } from './progress.ts';
 
 /**
@@ -12,8 +12,8 @@ import { currentHop, type HopProgress, type Progress } from './progress.ts';
  */
 export function remainingMs(progress: Progress, nowMs: number, backupLeftMs: number | null = null): number | null {
   const { plan, hops, remaining, outcome, backup } = progress;
-  if (plan === null || outcome !== null || plan.hops.length === 0) return null;
-  const planned = plan.estimates ?? divideEvenly(plan);
+  const planned = plan?.estimates ?? [];
+  if (outcome !== null || planned.length === 0) return null;
   const factor = measureMembers(hops, planned);
   const corrected = planned.map((hop) => ({
     ...hop,
@@ -35,17 +35,6 @@ const graceMs = 10_000;
 export function isOverdue(progress: Progress, nowMs: number): boolean {
   const earlierMs = nowMs - graceMs;
   return earlierMs >= progress.doingSinceMs && remainingMs(progress, earlierMs) === remainingMs(progress, nowMs);
-}
-
-/** The plan of an earlier release has only the total. */
-function divideEvenly({ hops, order, estimatedSeconds }: UpgradePlan): readonly HopEstimate[] {
-  const seconds = estimatedSeconds / (hops.length * (order.length + 1));
-  return hops.map(() => ({
-    backupSeconds: 0,
-    memberSeconds: order.map(() => seconds),
-    pauseSeconds: 0,
-    otherSeconds: seconds,
-  }));
 }
 
 /** Returns the time that the members have taken, as a multiple of the planned one. */

@@ -141,8 +141,6 @@ export const left: Readonly<Record<string, Advance>> = {
     }));
     return { ...progress, plan, members };
   },
-  // Only in the definitions of earlier releases does this state make the plan itself.
-  [lossStates.plan]: (progress, step) => (step.data.plan === undefined ? progress : planAgain(progress, step)),
   [redriveStates.plan]: planAgain,
   [stateNames.takeLock]: (progress) => ({ ...progress, locked: true }),
   [stateNames.upgradeByOneHop]: (progress, { atMs }) => ({

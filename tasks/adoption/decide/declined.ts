@@ -2,7 +2,7 @@
 import type { AdoptionRecord } from '#model/record/adoption.ts';
 import type { AdoptionRequest } from '../tasks.ts';
 
-export const declinedConfirmation =
+const declinedConfirmation =
   'No old member was removed, because the members in "inUse" may still serve clients. Do not stop the old members: the quorum still needs them. Move these clients, and confirm again.';
 
 const unrepeatedConfirmation =

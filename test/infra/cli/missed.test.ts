@@ -35,7 +35,7 @@ async function run(line: string, output: object, outcome = '') {
 const put = 'restore --prefix /a/ --put --out keys.json';
 
 test.each<[string, object, string?]>([
-  ['adopt --confirm etcd', { phase: 'serving' }],
+  ['adopt --confirm etcd', { phase: 'serving', declined: 'Do not stop the old members.' }],
   ['adopt --finish', { phase: 'finished', declined: 'Do not leave etcd running.' }],
   ['adopt --watch earlier', { phase: 'serving', declined: 'Do not stop the old members.' }],
   ['rotate ca', { waitsFor: 'clients' }],

@@ -37,7 +37,13 @@ const run = (line: string) => runCommand(line, 'pipe');
 beforeEach(() => {
   const folder = newFolder();
   const { endpoint: awsEndpoint, credentials, context } = localAws;
-  const outputs = { ClusterName: 'etcd', TableName: 'etcd-etcd', GroupName: 'etcd-etcd', DocumentName: 'agent' };
+  const outputs = {
+    ClusterName: 'etcd',
+    TableName: 'etcd-etcd',
+    GroupName: 'etcd-etcd',
+    DocumentName: 'agent',
+    QueryDocumentName: 'query',
+  };
   writeFileSync(
     join(folder, 'endpoints.json'),
     JSON.stringify({ awsEndpoint, credentials, region: context.region, outputs }),

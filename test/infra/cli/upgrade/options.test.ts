@@ -1,4 +1,4 @@
-/** Options of `npm run upgrade`, which are checked before any request. */
+/** Options of `etcd-appliance upgrade`, which are checked before any request. */
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';

@@ -5,7 +5,7 @@ import { reportText } from '../../../../infra/cli/upgrade/reportText.ts';
 import { upgradeOutcome, upgradePlan } from '../../../../infra/cli/upgrade/view.ts';
 import { plainHop } from '../../../../tasks/upgrade/decide/hop.ts';
 import type { UpgradePlan } from '../../../../tasks/upgrade/tasks.ts';
-import { lossStates, redriveStates } from '../../../../workflows/states/stateNames.ts';
+import { redriveStates } from '../../../../workflows/states/stateNames.ts';
 import { minor, names, patch, plan, SimulatedUpgrade } from './simulatedUpgrade.ts';
 
 const [first, second, leader] = names;
@@ -182,22 +182,19 @@ test.each([
   }
 });
 
-test.each([lossStates.plan, redriveStates.plan])(
-  'after "%s", the table has a lost member with its successor',
-  (state) => {
-    const upgrade = new SimulatedUpgrade().begun().hop(patch, 0, 2).member(first, patch.to, 800, 5);
-    upgrade.step('entered', 'Upgrade the member', { next: { member: second } });
-    const versions = { 'i-new': patch.from, [first]: patch.to, [leader]: patch.from };
-    const order = Object.entries(versions).map(([member, version]) => ({ member, version }));
-    upgrade
-      .step('left', state, { plan: { ...plan, order } })
-      .hop(patch, 0, 2)
-      .member('i-new', patch.to, 800, 5);
-    const report = reportOf(execution, upgrade.progress, { status: 'ABORTED' }, 65_000);
-    expect(reportText(report).match(/i-.*->.*/g)).toEqual([
-      `${first}  3.5.31  ->  3.5.36`,
-      `${second}  3.5.31  ->  3.5.36  ${second} was lost, now i-new`,
-      `${leader}  3.5.31  ->  3.5.31`,
-    ]);
-  },
-);
+test('after a new plan, the table has a lost member with its successor', () => {
+  const upgrade = new SimulatedUpgrade().begun().hop(patch, 0, 2).member(first, patch.to, 800, 5);
+  upgrade.step('entered', 'Upgrade the member', { next: { member: second } });
+  const versions = { 'i-new': patch.from, [first]: patch.to, [leader]: patch.from };
+  const order = Object.entries(versions).map(([member, version]) => ({ member, version }));
+  upgrade
+    .step('left', redriveStates.plan, { plan: { ...plan, order } })
+    .hop(patch, 0, 2)
+    .member('i-new', patch.to, 800, 5);
+  const report = reportOf(execution, upgrade.progress, { status: 'ABORTED' }, 65_000);
+  expect(reportText(report).match(/i-.*->.*/g)).toEqual([
+    `${first}  3.5.31  ->  3.5.36`,
+    `${second}  3.5.31  ->  3.5.36  ${second} was lost, now i-new`,
+    `${leader}  3.5.31  ->  3.5.31`,
+  ]);
+});

@@ -39,6 +39,7 @@ export const plan: UpgradePlan = {
     { version: '3.6.17', from: 'official' },
   ],
   estimatedSeconds: 40,
+  estimates: Array(2).fill({ backupSeconds: 0, memberSeconds: [5, 5, 5], pauseSeconds: 0, otherSeconds: 5 }),
   steps: [],
   resumedFrom: null,
 };
