@@ -27,7 +27,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - run: npm run audit
+      - run: npm audit
 
   amazon-linux:
     uses: ./.github/workflows/amazon-linux.yml

@@ -1,10 +1,8 @@
-/** Lists what users' programs can rely on, from the code of a checkout. Also works with the sources of a release. */
+/** Lists what users' programs can rely on, from the code of a checkout. */
 import { globSync, readFileSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
 import util, { type ParseArgsConfig } from 'node:util';
-
-export const surfaceFile = join(import.meta.dirname, 'released.txt');
 
 /** Returns a line for each entry, such as `option upgrade --to VALUE`. */
 export async function readSurface(checkout: string): Promise<string[]> {
@@ -16,7 +14,6 @@ export async function readSurface(checkout: string): Promise<string[]> {
     ...findAll(readText(checkout, 'docs/commands.md'), /^\| (\d+) +\|/gm).map((code) => `exit ${code}`),
     ...listStackNames(checkout),
     ...(await listEvents(checkout)),
-    ...Object.keys(JSON.parse(readText(checkout, 'package.json')).scripts).map((name) => `script ${name}`),
   ];
   return [...new Set(entries)].sort();
 }
@@ -76,12 +73,9 @@ async function listConstruct(checkout: string): Promise<string[]> {
 
 async function listInputs(checkout: string): Promise<string[]> {
   const { machineInputs } = await import(join(checkout, 'tasks/inputs.ts'));
-  return Object.keys(machineInputs).flatMap((machine) => {
-    const { fields, aliases = {} } = machineInputs[machine];
-    const entries = fields();
-    const aliased = Object.entries<string>(aliases).map(([alias, name]) => [alias, entries[name]]);
-    return listField(`input ${machine}`, { entries: { ...entries, ...Object.fromEntries(aliased) } });
-  });
+  return Object.keys(machineInputs).flatMap((machine) =>
+    listField(`input ${machine}`, { entries: machineInputs[machine].fields() }),
+  );
 }
 
 /** These commands parse their options in another process. */
@@ -118,7 +112,7 @@ async function askForHelp(checkout: string, command: string): Promise<string> {
   return loaded.usage;
 }
 
-/** Returns the options that the work gives to Node's parser. The help would lack the earlier names. */
+/** Returns the options that the work gives to Node's parser. */
 async function catchOptions(parse: () => Promise<unknown>): Promise<string[]> {
   const { parseArgs } = util;
   const found: string[] = [];

@@ -1,10 +1,10 @@
-import { readFileSync } from 'node:fs';
+/** An entry that leaves the record needs its upgrade step in the changelog. `--update` writes the record again. */
 import { join } from 'node:path';
-import { expect, test } from '@jest/globals';
-import { readSurface, surfaceFile } from './readSurface.ts';
+import { test } from '@jest/globals';
+import { expectRecorded } from '../jest/expectations.ts';
+import { readSurface } from './readSurface.ts';
 
-test('every setting, property, input, command, option, exit code, output and event of a release still exists', async () => {
-  const released = readFileSync(surfaceFile, 'utf8').trimEnd().split('\n');
-  const offered = new Set(await readSurface(join(import.meta.dirname, '../..')));
-  expect(released.filter((entry) => !offered.has(entry))).toEqual([]);
+test('the settings, properties, inputs, commands, options, exit codes, outputs and events are as recorded', async () => {
+  const entries = await readSurface(join(import.meta.dirname, '../..'));
+  expectRecorded(`${entries.join('\n')}\n`, join(import.meta.dirname, 'surface.txt'));
 });

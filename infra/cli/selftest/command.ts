@@ -1,4 +1,4 @@
-/** `npm run selftest`: proves the product in an AWS account, with a cluster that it deletes again. */
+/** `etcd-appliance selftest`: proves the product in an AWS account, with a cluster that it deletes again. */
 import { resolve } from 'node:path';
 import { confirm } from '../shared/confirm.ts';
 import { exitAfter } from '../shared/exit.ts';

@@ -1,4 +1,4 @@
-/** Parses the options of `npm run selftest`. */
+/** Parses the options of `etcd-appliance selftest`. */
 
 import { name, readOption, region as regionName } from '../../../tasks/input/readers.ts';
 import { usualCdkJson } from '../../package/packaged.ts';

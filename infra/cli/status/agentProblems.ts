@@ -1,4 +1,4 @@
-/** Combines the problems that the agents report, for `npm run status` and the page. Pure. */
+/** Combines the problems that the agents report, for `etcd-appliance status` and the page. Pure. */
 import { listFailedTestProblems, type RestoreTestItem } from '#model/data/backups.ts';
 import type { Problem } from '#model/reports/problems.ts';
 import { findLockOut } from '#model/rules/lockedOut.ts';

@@ -1,5 +1,5 @@
 /**
- * AWS data for `npm run status`, of an AWS account or of the local cluster. Region, credentials and endpoint come from
+ * AWS data for `status`, of an AWS account or of the local cluster. Region, credentials and endpoint come from
  * the environment, as for any AWS tool.
  */
 import { CloudWatchClient } from '@aws-sdk/client-cloudwatch';

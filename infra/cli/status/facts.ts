@@ -1,4 +1,4 @@
-/** Data of `npm run status`, which `--json` prints unchanged. */
+/** Data of `etcd-appliance status`, which `--json` prints unchanged. */
 
 import type { UnrestorablePeriod } from '#model/data/archiveGaps.ts';
 import type { LastBackup, RestoreTestItem } from '#model/data/backups.ts';

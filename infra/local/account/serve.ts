@@ -1,4 +1,4 @@
-/** The process of `npm run selftest -- --local`: an empty local AWS, which is deleted when its parent disconnects. */
+/** The process of `selftest --local`: an empty local AWS, which is deleted when its parent disconnects. */
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

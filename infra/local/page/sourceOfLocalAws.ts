@@ -230,7 +230,7 @@ interface Backups {
    * read.
    */
   oldest(): Promise<readonly string[]>;
-  /** Returns the output of `npm run backups`. */
+  /** Returns the output of `etcd-appliance backups`. */
   text(): Promise<string>;
 }
 

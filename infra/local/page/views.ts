@@ -144,7 +144,7 @@ export interface MemberView {
 }
 
 export interface UpkeepView {
-  /** Those of `npm run status`, the most urgent first. */
+  /** Those of `etcd-appliance status`, the most urgent first. */
   readonly problems: readonly Problem[];
   /** The options with which a command finds this cluster, such as `--data .local/regions`. Absent: it needs none. */
   readonly locationOptions?: string;
@@ -169,7 +169,7 @@ export interface UpkeepView {
   readonly leaving?: readonly string[];
   /** Id of the instance whose agent drains or restarts its member. */
   readonly drained?: string;
-  /** Of the running holder of the lock, as in `npm run status`. */
+  /** Of the running holder of the lock, as in `etcd-appliance status`. */
   readonly activity?: Activity;
   readonly wait?: OperationWait;
   /** The beginning of the cause with which the holder has halted: where, why, and what to do. */

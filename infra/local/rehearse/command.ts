@@ -1,4 +1,4 @@
-/** `npm run rehearse`: runs a whole upgrade or adoption on this machine under load and writes a report. */
+/** `etcd-appliance rehearse`: runs a whole upgrade or adoption on this machine under load and writes a report. */
 import { writeFileSync } from 'node:fs';
 import { exitAtOnceAfter, onInterruption } from '../../cli/shared/exit.ts';
 import { type Screen, screenOn } from '../../cli/shared/screen.ts';

@@ -1,4 +1,4 @@
-/** The options of `npm run rehearse`, checked before anything starts. */
+/** The options of `etcd-appliance rehearse`, checked before anything starts. */
 import { compareVersions, minorRange, minors } from '#model/versions/versions.ts';
 import { choice, readOption } from '../../../tasks/input/readers.ts';
 import { duration } from '../../../tasks/input/timeReaders.ts';
@@ -65,8 +65,6 @@ export function parseRehearseOptions(args: readonly string[]): RehearseOptions |
     'load-balancer': { type: 'boolean' },
     report: { type: 'string' },
     keep: { type: 'boolean' },
-    // Without effect: only version 0.1 compared the upgrade with that of the predecessor.
-    'no-comparison': { type: 'boolean' },
   });
   if (values.help) return null;
   const common = {

@@ -129,7 +129,7 @@ async function startCluster(folder: string, choice: Choice, options: StartOption
     ...secondDns(localAws, outputs),
     outputs,
   };
-  // Written before the bootstrap, so that `npm run status` can explain a failed one.
+  // Written before the bootstrap, so that `etcd-appliance status` can explain a failed one.
   writeEndpoints(folder, { ...reached, members: [] });
   const advice = describeAdoption(adoption || settings, reached, options.data);
   for (const line of advice) print(line);
@@ -183,7 +183,7 @@ function secondDns(localAws: LocalAws, outputs: Readonly<Record<string, string>>
   const [, ...others] = localAws.regions();
   if (others.length === 0) return {};
   const servers = Object.fromEntries(others.map(({ name, services }) => [name, dnsEndpoint(services.dns, outputs)]));
-  return { secondDns: servers, otherDns: servers };
+  return { secondDns: servers };
 }
 
 /** Returns null if the members do not use TLS, or if the certificate could not be issued. */

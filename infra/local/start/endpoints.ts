@@ -33,8 +33,6 @@ export interface Endpoints {
   /** The DNS server of the home region. Each server lists the members of its own region first. */
   readonly dns: DnsEndpoint;
   readonly secondDns?: Readonly<Record<string, DnsEndpoint>>;
-  /** The name of `secondDns` in version 0.1. */
-  readonly otherDns?: Endpoints['secondDns'];
   /** Outputs of the stack. */
   readonly outputs: Readonly<Record<string, string>>;
 }

@@ -16,7 +16,7 @@ import type { Choice } from './chooseSettings.ts';
 
 /** Common name of the certificate, and name of its files. */
 const name = 'operator';
-/** The same as for `npm run client-certificate`. */
+/** The same as for `etcd-appliance client-certificate`. */
 const days = 30;
 const askTimeoutMs = 5_000;
 

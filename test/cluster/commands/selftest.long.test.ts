@@ -1,4 +1,4 @@
-/** A whole run of `npm run selftest`. */
+/** A whole run of `etcd-appliance selftest`. */
 
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { TestCluster } from '../support/cluster.ts';

@@ -1,4 +1,4 @@
-/** Runs `npm run selftest` with the real `cdk deploy`, in an account that has the operator's own cluster. */
+/** Runs `etcd-appliance selftest` with the real `cdk deploy`, in an account that has the operator's own cluster. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DescribeTableCommand } from '@aws-sdk/client-dynamodb';

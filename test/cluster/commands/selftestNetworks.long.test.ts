@@ -1,4 +1,4 @@
-/** `npm run selftest` in an existing VPC, with a load balancer. */
+/** `etcd-appliance selftest` in an existing VPC, with a load balancer. */
 
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { TestCluster } from '../support/cluster.ts';

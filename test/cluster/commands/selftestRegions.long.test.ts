@@ -1,4 +1,4 @@
-/** `npm run selftest` in two regions. */
+/** `etcd-appliance selftest` in two regions. */
 
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { TestCluster } from '../support/cluster.ts';

@@ -1,4 +1,4 @@
-/** `npm run status` against a running cluster. */
+/** `etcd-appliance status` against a running cluster. */
 import { ResumeProcessesCommand, SuspendProcessesCommand } from '@aws-sdk/client-auto-scaling';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';

@@ -1,4 +1,4 @@
-/** `npm run status` reports a fault of the whole cluster as one problem. */
+/** `etcd-appliance status` reports a fault of the whole cluster as one problem. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
 import { createEtcdClient } from '../../../agent/clients/etcd/etcdClient.ts';

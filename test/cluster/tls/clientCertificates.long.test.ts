@@ -1,4 +1,4 @@
-/** `npm run client-certificate` for a running cluster: its files with real clients, and the warnings before their end. */
+/** `client-certificate` for a running cluster: its files with real clients, and the warnings before their end. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CloudWatchLogsClient, paginateFilterLogEvents } from '@aws-sdk/client-cloudwatch-logs';

@@ -1,4 +1,4 @@
-/** `npm run rehearse` with real etcd. */
+/** `etcd-appliance rehearse` with real etcd. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from '@jest/globals';

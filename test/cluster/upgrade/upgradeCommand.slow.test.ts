@@ -1,4 +1,4 @@
-/** `npm run upgrade` against a running cluster. */
+/** `etcd-appliance upgrade` against a running cluster. */
 import { StopExecutionCommand } from '@aws-sdk/client-sfn';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
@@ -91,7 +91,7 @@ test('the command fails without an upgrade to resume or an execution to watch', 
   });
 });
 
-testInAll('the command and `npm run status` report a stopped upgrade until it is resumed', async () => {
+testInAll('the command and `etcd-appliance status` report a stopped upgrade until it is resumed', async () => {
   const { ended, output, printed } = startCli(cluster, 'upgrade', '--to', '3.5.31');
   await printed(/Hop 1 of 1/);
   const name = /RollingUpgrade (\S+)/.exec(output())?.[1] ?? '';

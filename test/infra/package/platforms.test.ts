@@ -33,8 +33,6 @@ test.each([
   scripts.start,
   scripts.test,
   scripts['test:whole'],
-  scripts.rehearse,
-  `${scripts.selftest} --yes --local`,
   `${command} start`,
   `${command} rehearse --adopt`,
   `${command} selftest --local`,
@@ -46,12 +44,9 @@ test.each([scripts.start, scripts.test, `${command} status`])('Windows is refuse
   expect(runOn('win32', line)).toEqual(refusedWith('WSL 2'));
 });
 
-test.each([scripts.selftest, scripts.build, `${command} status`, `${command} selftest`])(
-  'macOS proceeds: %s',
-  (line) => {
-    expect(runOn('darwin', line).installs).toBe(true);
-  },
-);
+test.each([scripts.build, `${command} status`, `${command} selftest`])('macOS proceeds: %s', (line) => {
+  expect(runOn('darwin', line).installs).toBe(true);
+});
 
 test('the CDK app and the commands for AWS reach no file of the Linux kernel, and start no GNU tool', async () => {
   // The bundler drops the functions that nothing calls, such as most of the agent's.

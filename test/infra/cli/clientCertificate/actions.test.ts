@@ -1,4 +1,4 @@
-/** `npm run client-certificate` with real files, against the signer's code and the local AWS. */
+/** `etcd-appliance client-certificate` with real files, against the signer's code and the local AWS. */
 import { createPrivateKey, generateKeyPairSync, X509Certificate } from 'node:crypto';
 import fs from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** Starts `npm run selftest` with a local AWS as its account. It inherits no other configuration of AWS. */
+/** Starts `etcd-appliance selftest` with a local AWS as its account. It inherits no other configuration of AWS. */
 
 import { variablesOf } from '../../../../infra/local/account/account.ts';
 import type { LocalAws } from '../../../../infra/local/aws/localAws.ts';

@@ -1,4 +1,4 @@
-/** Options of `npm run status`, which are checked before any request. */
+/** Options of `etcd-appliance status`, which are checked before any request. */
 import { execFile, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';

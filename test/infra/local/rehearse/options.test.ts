@@ -4,7 +4,7 @@ import { parseRehearseOptions } from '../../../../infra/local/rehearse/options.t
 
 const way = ['--from', '2.3.8', '--to', '3.7.4'];
 
-describe('the options of npm run rehearse', () => {
+describe('the options of etcd-appliance rehearse', () => {
   test('only require the two releases', () => {
     expect(parseRehearseOptions(way)).toEqual({
       from: '2.3.8',
@@ -16,10 +16,6 @@ describe('the options of npm run rehearse', () => {
       report: null,
       keep: false,
     });
-  });
-
-  test('include --no-comparison of version 0.1', () => {
-    expect(parseRehearseOptions([...way, '--no-comparison'])).toEqual(parseRehearseOptions(way));
   });
 
   test('are all accepted', () => {
