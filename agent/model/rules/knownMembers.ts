@@ -2,8 +2,10 @@
 import type { AgentFault } from '../record/presence.ts';
 import type { Diagnosis } from './diagnosis.ts';
 import { type MemberState, quorum } from './membership.ts';
+import type { PeerReport } from './peerLinks.ts';
 
-export interface KnownMember {
+/** Its report on its peers is from the current note of its agent, or from the reader's own probes. */
+export interface KnownMember extends PeerReport {
   /** Lower-case hex. */
   readonly id: string;
   /** Instance id; empty if the member has not started. */
@@ -43,7 +45,9 @@ export interface KnownMember {
   /** From the same note. */
   readonly roundTripMs?: number;
   /** From the same note. */
-  readonly unconnectedPeers?: readonly string[];
+  readonly certifiedNames?: readonly string[];
+  /** From the same note: whether it passes its own health check. Absent: unknown. */
+  readonly reportsServing?: boolean;
   /** Its data differs from that of the majority of the voters. */
   readonly differs?: boolean;
 }

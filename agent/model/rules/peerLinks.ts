@@ -1,8 +1,10 @@
 /**
- * Finds the broken links between regions. In three regions, one link can fail unnoticed while the leader is in the
- * third region. The quorum needs that link as soon as the leader's region fails. Pure.
+ * Combines what the agents report about the links between members: their probes of the peer ports (peerPorts.ts), and
+ * etcd's own view of its connections. A link has a direction. Raft works if either end can connect to the other, a
+ * lease renewal needs the direction towards the leader, and a snapshot the opposite one. Pure.
  */
-import type { Link } from './assessment.ts';
+import type { Answer, Link } from './assessment.ts';
+import type { PortState } from './peerPorts.ts';
 
 /**
  * Returns the ids of the members with which etcd has a connection; null if it reports none, as releases without the
@@ -16,15 +18,88 @@ export function parseConnectedPeers(page: string): readonly string[] | null {
 
 /** What a member's agent reports about the links to its peers, by their ids in etcd. */
 export interface PeerReport {
-  /** The voters with which its etcd has no connection. Absent: none, or unknown. */
+  /** The voters with which its etcd had no connection within the last seconds, while it served. Absent: none, or unknown. */
   readonly unconnectedPeers?: readonly string[] | undefined;
+  /** The peer ports of the voters, and its own. One without an entry is unknown. Absent with agents of 1.4. */
+  readonly peerPorts?: Readonly<Record<string, PortState>> | undefined;
 }
 
-/** Returns the links of which these members know something. */
-export function listLinks(members: readonly (PeerReport & { readonly id: string })[]): readonly Link[] {
-  return members.flatMap(({ id: from, unconnectedPeers = [] }) =>
-    unconnectedPeers.map((to): Link => ({ from, to, raft: 'no', peerPort: 'unknown' })),
+export interface LinkedMember extends PeerReport {
+  /** Its id in etcd. */
+  readonly id: string;
+  readonly isLearner?: boolean;
+}
+
+const probeAnswers: Readonly<Record<PortState, Answer>> = {
+  open: 'yes',
+  slow: 'yes',
+  failing: 'unknown',
+  closed: 'no',
+};
+
+function judgeProbe(from: PeerReport | undefined, toId: string): Answer {
+  return probeAnswers[from?.peerPorts?.[toId] ?? 'failing'] ?? 'unknown';
+}
+
+/** etcd also reports a peer as inactive if it cannot dial it, while raft works over the connections of that peer. */
+function lacksRaft(from: LinkedMember, to: LinkedMember): boolean {
+  const isOpen = judgeProbe(from, to.id) === 'yes' || judgeProbe(to, from.id) === 'yes';
+  return !isOpen && from.unconnectedPeers?.includes(to.id) === true;
+}
+
+/** Returns the links of which these members know something. One that does not work may lead to a member that is down. */
+export function listLinks(members: readonly LinkedMember[]): readonly Link[] {
+  return members.flatMap((from) =>
+    [...new Set([...(from.unconnectedPeers ?? []), ...Object.keys(from.peerPorts ?? {})])]
+      .filter((id) => id !== from.id)
+      .map((id): Link => {
+        const to = members.find((member) => member.id === id) ?? { id };
+        return { from: from.id, to: id, raft: lacksRaft(from, to) ? 'no' : 'unknown', peerPort: judgeProbe(from, id) };
+      }),
   );
+}
+
+/** Returns whether a member's etcd has answered on its peer port for a while. Its own agent knows best about a restart. */
+export function isListening(member: LinkedMember, members: readonly LinkedMember[]): boolean {
+  const witnesses = member.peerPorts === undefined ? members : [member];
+  return witnesses.some((witness) => judgeProbe(witness, member.id) === 'yes');
+}
+
+/** One direction in which a member cannot connect to another that runs. */
+export interface ClosedLink<Member> {
+  readonly from: Member;
+  readonly to: Member;
+  /** Whether the other direction works. */
+  readonly back: Answer;
+}
+
+/** Returns the links that have been closed for a while. A port that is closed because its member is down is none. */
+export function findClosedLinks<Member extends LinkedMember>(
+  members: readonly Member[],
+): readonly ClosedLink<Member>[] {
+  // etcd's report of one end alone can be from the seconds in which the other restarted.
+  const isClosed = (from: Member, to: Member): boolean =>
+    (judgeProbe(from, to.id) === 'no' && isListening(to, members)) || (lacksRaft(from, to) && lacksRaft(to, from));
+  return members.flatMap((from) =>
+    members
+      .filter((to) => to !== from && isClosed(from, to))
+      .map((to) => ({ from, to, back: isClosed(to, from) ? 'no' : judgeProbe(to, from.id) })),
+  );
+}
+
+/**
+ * Returns how many voters seem unable to connect to a member. It includes a fault that has not lasted yet, which is a
+ * reason not to choose that member as the leader.
+ */
+export function countMissingLinks(to: LinkedMember, members: readonly LinkedMember[]): number {
+  const isMissing = (from: LinkedMember): boolean => {
+    const answer = judgeProbe(from, to.id);
+    if (answer !== 'unknown') return answer === 'no';
+    const hasFailed = from.peerPorts?.[to.id] === 'failing' || from.unconnectedPeers?.includes(to.id) === true;
+    const mayHaveRestarted = to.peerPorts !== undefined && !isListening(to, members);
+    return hasFailed && !mayHaveRestarted;
+  };
+  return members.filter((from) => from.id !== to.id && !from.isLearner && isMissing(from)).length;
 }
 
 /** A voter that serves. */

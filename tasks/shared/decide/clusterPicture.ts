@@ -117,11 +117,12 @@ export function drawPicture(seen: SeenCluster): ClusterPicture & { readonly link
         ? observeUnstarted(id, seen, current !== null)
         : observeWithoutInstance(id, seen),
     );
-  const reporters = instances.flatMap(({ instanceId, agent }) => (agent ? { ...agent, id: instanceId } : []));
+  const findId = (name: string): string => (current?.members ?? listed).find((one) => one.name === name)?.id ?? name;
+  const reporters = instances.flatMap(({ instanceId, agent }) => (agent ? { ...agent, id: findId(instanceId) } : []));
   return {
     members: [...observed, ...withoutInstance, ...(guessed ?? [])],
     lists: guessed === null ? known : [guessed],
-    links: listLinks(reporters).map((link) => ({ ...link, to: getKey(link.to) })),
+    links: listLinks(reporters).map((link) => ({ ...link, from: getKey(link.from), to: getKey(link.to) })),
     leaderId: current?.leaderId && getKey(current.leaderId),
   };
 }
