@@ -64,7 +64,6 @@ const rules: readonly Rule[] = [
       'tasks/\\w+/decide/',
       'agent/(protocol|host/errors|clients/officialReleases)',
       '@aws-sdk/',
-      '@smithy/core/retry$',
       'node:(crypto|https|stream)',
     ),
   },

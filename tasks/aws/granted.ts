@@ -1,6 +1,7 @@
+import { classifyFailedCall } from '#model/reports/failedCalls.ts';
 import { isGroupBusy, repeatWhile } from './passingErrors.ts';
 
-export const isDenied = ({ name }: Error): boolean => /AccessDenied|UnauthorizedOperation|NotAuthorized/.test(name);
+export const isDenied = (error: Error): boolean => classifyFailedCall(error) === 'denied';
 
 /**
  * Retries calls that are denied: it takes several seconds until a new or changed policy is in effect (IAM guide:

@@ -1,19 +1,12 @@
 /** Recognizes the errors of AWS that end by themselves. */
-import { isThrottlingError, isTransientError } from '@smithy/core/retry';
+import { classifyFailedCall } from '#model/reports/failedCalls.ts';
 import { Fault, throttlingNames } from '#model/reports/faults.ts';
-
-type SdkError = Parameters<typeof isTransientError>[0];
 
 /**
  * Auto Scaling refuses changes of the capacity and terminations during an activity, such as a launch (API reference:
  * errors of SetDesiredCapacity, UpdateAutoScalingGroup and TerminateInstanceInAutoScalingGroup). The SDK does not retry.
  */
 export const isGroupBusy = ({ name }: Error): boolean => name === 'ScalingActivityInProgressFault';
-
-export const isThrottled = (error: Error): boolean => isThrottlingError(error as SdkError);
-
-/** Returns whether a service has timed out, could not be reached, or has failed. A refusal or throttling is an answer. */
-export const isSilence = (error: Error): boolean => isTransientError(error as SdkError) && !isThrottled(error);
 
 const repeatAfterMs = 2_000;
 
@@ -42,8 +35,7 @@ export async function repeatWhile<Output>(
  * name, and each service has its own names for these errors.
  */
 export function namePassingError(error: Error): Error {
-  const ofSdk = error as SdkError;
-  if (ofSdk.$metadata === undefined || throttlingNames.includes(error.name)) return error;
-  if (!isGroupBusy(error) && !isThrottlingError(ofSdk) && !isTransientError(ofSdk)) return error;
+  if (!('$metadata' in error) || throttlingNames.includes(error.name)) return error;
+  if (!isGroupBusy(error) && !['throttled', 'unreachable'].includes(classifyFailedCall(error))) return error;
   return new Fault('AwsUnavailable', `a call to AWS failed with ${error.name}: ${error.message}`, { cause: error });
 }

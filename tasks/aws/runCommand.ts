@@ -1,4 +1,5 @@
 /** Sends commands to agents with SSM Run Command. */
+
 import {
   type CommandInvocationStatus,
   GetCommandInvocationCommand,
@@ -7,18 +8,20 @@ import {
   type SendCommandRequest,
   SSMClient,
 } from '@aws-sdk/client-ssm';
+import { classifyFailedCall } from '#model/reports/failedCalls.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { describeError, fallBackTo } from '../../agent/host/errors.ts';
 import { type CommandEnvelope, type CommandName, type CommandReply, encodeCommand } from '../../agent/protocol.ts';
 import { createAccountCache } from './clients.ts';
 import { environment } from './environment.ts';
 import { readGroup } from './group.ts';
-import { isThrottled, repeatWhile } from './passingErrors.ts';
+import { repeatWhile } from './passingErrors.ts';
 import { readActiveRegions } from './record.ts';
 import { regions } from './regions.ts';
 import { findInRegions, perMemberRegion } from './silentRegion.ts';
 
 const client = perMemberRegion((region) => new SSMClient({ region }));
+const isThrottled = (error: Error): boolean => classifyFailedCall(error) === 'throttled';
 /** Region by instance id. An instance never changes its region. */
 const places = createAccountCache<string>();
 /**

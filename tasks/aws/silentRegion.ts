@@ -1,10 +1,15 @@
 /** Calls to another region of the cluster, whose APIs can fail at once or hang. */
 
+import {
+  classifyFailedCall,
+  rethrowAsNoCredentials,
+  type SdkCommand,
+  watchAttempts,
+} from '#model/reports/failedCalls.ts';
 import { Fault, silenceAdvice } from '#model/reports/faults.ts';
-import { perRegion } from './clients.ts';
-import { isSilence } from './passingErrors.ts';
+import { inOwnRegion, perRegion } from './clients.ts';
 
-/** Includes the SDK's retries. The SDK itself has no timeout. */
+/** From the first attempt on, with the SDK's retries. The SDK itself has no timeout. */
 const answerWithinMs = 10_000;
 
 /** It has the name `AwsUnavailable`, which the states of all releases retry. */
@@ -21,22 +26,31 @@ export class SilentRegion extends Fault {
 
 /**
  * Makes a call of the SDK. It has no deadline in the caller's own region and in the home region.
- * @throws SilentRegion if another region does not answer in time. A refusal or throttling is an answer
+ * @throws SilentRegion if another region is unreachable, and has throttled no attempt
  */
 async function askRegion<Answer>(
   region: string,
+  command: SdkCommand,
   call: (options: { abortSignal?: AbortSignal }) => Promise<Answer>,
 ): Promise<Answer> {
   const [home] = process.env.REGIONS?.split(',') ?? [];
   if (region === home || region === process.env.AWS_REGION) return call({});
-  const abortSignal = AbortSignal.timeout(answerWithinMs);
-  return call({ abortSignal }).catch((error: Error) => {
-    if (abortSignal.aborted) throw new SilentRegion(region, `no response within ${answerWithinMs / 1000} s`);
-    throw isSilence(error) ? new SilentRegion(region, error.message) : error;
+  const controller = new AbortController();
+  // The wait for credentials does not count. The timer of the first attempt ends the call.
+  const attempts = watchAttempts(command, () =>
+    AbortSignal.timeout(answerWithinMs).addEventListener('abort', () => controller.abort()),
+  );
+  return call({ abortSignal: controller.signal }).catch((thrown: Error) => {
+    const isLate = thrown.name === 'AbortError';
+    const error = isLate ? new DOMException(`no response within ${answerWithinMs / 1000} s`, 'TimeoutError') : thrown;
+    const throttling = attempts.findThrottling(error);
+    if (throttling !== undefined) throw throttling;
+    throw classifyFailedCall(error) === 'unreachable' ? new SilentRegion(region, error.message) : error;
   });
 }
 
 interface SdkClient {
+  readonly config: { credentials: () => Promise<unknown> };
   send(command: never, options?: object): Promise<unknown>;
 }
 
@@ -44,11 +58,14 @@ interface SdkClient {
 export function perMemberRegion<Client extends SdkClient>(
   make: (region: string) => Client,
 ): (region: string) => Client {
+  // A profile without a region assumes its role in the client's region, which can be the lost one.
+  const ownClient = inOwnRegion(() => make(process.env.AWS_REGION as string));
   return perRegion((region) => {
     const client = make(region);
     const { send } = client;
+    client.config.credentials = () => ownClient().config.credentials().catch(rethrowAsNoCredentials);
     client.send = (command, given) =>
-      askRegion(region, (options) => send.call(client, command, { ...given, ...options }));
+      askRegion(region, command, (options) => send.call(client, command, { ...given, ...options }));
     return client;
   });
 }

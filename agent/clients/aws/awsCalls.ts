@@ -2,7 +2,9 @@
  * Calls AWS with the SDK. The SDK has no limit for the time of a call, and waits on a dead connection for as long as TCP
  * does. So each call gets a deadline here, and a silent one is repeated on a new connection.
  */
+
 import { Readable } from 'node:stream';
+import { type SdkCommand, watchAttempts } from '#model/reports/failedCalls.ts';
 import { type Client, type ClientChoice, createClientPool, type LoadedService } from './awsClients.ts';
 import type { AwsClock } from './awsClock.ts';
 import { AwsCallError, NoAnswer, translateSdkError } from './awsErrors.ts';
@@ -74,7 +76,7 @@ const mayOverlap = /^((Get|List|Describe)\w+|Query|PutItem|PutObject|UploadPart)
 interface Request {
   readonly client: ClientChoice;
   readonly operation: string;
-  readonly command: { readonly input: { readonly Key?: unknown; readonly Body?: unknown } };
+  readonly command: SdkCommand & { readonly input: { readonly Key?: unknown; readonly Body?: unknown } };
   readonly timeoutMs: number;
 }
 
@@ -102,6 +104,7 @@ export function createCalls(metadata: Metadata, homeRegion: string, endpoint: st
     const requestTimeout = !overlaps && client.service === 's3' ? s3HeadersTimeoutMs : 0;
     const patienceMs = silentAfterMs + (Body instanceof Uint8Array ? Math.floor(Body.length / uploadBytesPerMs) : 0);
     let usedPool: typeof pool | null = null;
+    const attempts = watchAttempts(command);
 
     /** What has cut one connection, such as a failed NAT gateway, has usually cut the idle ones too. */
     function noteSilence(): void {
@@ -130,7 +133,9 @@ export function createCalls(metadata: Metadata, homeRegion: string, endpoint: st
     } catch (error) {
       if (!(error instanceof AwsCallError)) noteSilence();
       else if (error.code !== 'ConditionalCheckFailedException') noteTrouble(client.service);
-      throw error;
+      const throttling = attempts.findThrottling(error);
+      // The outcome of the later attempts stays unknown.
+      throw throttling ? new NoAnswer(translateSdkError(name, throttling).message, { cause: throttling }) : error;
     }
   }
 

@@ -1,7 +1,9 @@
 /** The clients of the SDK, which signs, chooses endpoints and retries errors with jitter, and their connections. */
+
 import http from 'node:http';
 import https from 'node:https';
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
+import { rethrowAsNoCredentials } from '#model/reports/failedCalls.ts';
 import type { AwsClock } from './awsClock.ts';
 import type { Metadata } from './metadata.ts';
 import type { ServiceName } from './services/index.ts';
@@ -37,7 +39,10 @@ export function createClientPool(metadata: Metadata, endpoint: string | null, cl
   const httpsAgent = new https.Agent({ keepAlive: true, proxyEnv: process.env });
   const config = {
     // With a past expiration, the SDK asks for each request. It would compare a real one with this machine's clock.
-    credentials: async () => ({ ...(await metadata.credentials()), expiration: new Date(0) }),
+    credentials: async () => ({
+      ...(await metadata.credentials().catch(rethrowAsNoCredentials)),
+      expiration: new Date(0),
+    }),
     ...(endpoint === null ? { ignoreConfiguredEndpointUrls: true } : { endpoint, forcePathStyle: true }),
     defaultsMode: 'standard',
     retryMode: 'standard',

@@ -4,16 +4,13 @@
 export class AwsCallError extends Error {
   override readonly name = 'AwsCallError';
   readonly code: string;
+  readonly $metadata: SdkError['$metadata'];
 
   /** @param operation service and action, for the message; null if the caller adds it */
-  constructor(code: string, message: string, operation: string | null = null) {
+  constructor(code: string, message: string, operation: string | null = null, $metadata?: SdkError['$metadata']) {
     super(operation === null ? `${code}: ${message}` : `${operation}: ${code}: ${message}`);
     this.code = code;
-  }
-
-  /** Whether AWS rejected the call because of the request rate. */
-  get isThrottled(): boolean {
-    return /Throttl|^(RequestLimitExceeded|TooManyRequestsException|SlowDown|PriorRequestNotComplete)$/.test(this.code);
+    this.$metadata = $metadata;
   }
 }
 
@@ -38,11 +35,15 @@ interface SdkError extends NodeJS.ErrnoException {
  * @param operation service and action, for the message
  */
 export function translateSdkError(operation: string, error: SdkError): Error {
-  const { $fault, $metadata: { httpStatusCode: status } = {}, Code, Messages, name, message, code } = error;
+  const { $fault, $metadata, Code, Messages, name, message, code } = error;
+  const status = $metadata?.httpStatusCode;
   if (Messages?.Message) return new AwsCallError('InvalidChangeBatch', [Messages.Message].flat().join('; '), operation);
-  if ($fault) return new AwsCallError(Code ?? (name === 'Unknown' ? `HTTP ${status}` : name), message, operation);
+  if ($fault)
+    return new AwsCallError(Code ?? (name === 'Unknown' ? `HTTP ${status}` : name), message, operation, $metadata);
   if (status === undefined) return new NoAnswer(`${operation}: ${message || code}`, { cause: error });
   // The parser's message can quote the body, which can be a secret.
   const why = 'the response is damaged or incomplete';
-  return status < 300 ? new NoAnswer(`${operation}: ${why}`) : new AwsCallError(`HTTP ${status}`, why, operation);
+  return status < 300
+    ? new NoAnswer(`${operation}: ${why}`)
+    : new AwsCallError(`HTTP ${status}`, why, operation, $metadata);
 }

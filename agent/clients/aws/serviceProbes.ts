@@ -1,5 +1,7 @@
 /** Requests that show whether this agent can use S3 and Route 53. They change nothing. */
+
 import { hash } from 'node:crypto';
+import { classifyFailedCall } from '#model/reports/failedCalls.ts';
 import type { Aws } from './aws.ts';
 import { AwsCallError } from './awsErrors.ts';
 
@@ -27,8 +29,7 @@ async function judgeProbe(request: Promise<unknown>): Promise<ProbeResult> {
     await request;
     return 'reached';
   } catch (error) {
-    if (!(error instanceof AwsCallError)) return 'failed';
-    if (error.isThrottled) return 'throttled';
-    return error.code === 'BadDigest' ? 'reached' : 'failed';
+    if (classifyFailedCall(error) === 'throttled') return 'throttled';
+    return error instanceof AwsCallError && error.code === 'BadDigest' ? 'reached' : 'failed';
   }
 }

@@ -3,6 +3,7 @@
  * belongs to a selftest, and the stack lists its resources: nothing is found by its name alone. CloudFormation lists
  * them for 90 days after the deletion (API reference: ListStackResources), so a clean-up can be repeated from anywhere.
  */
+
 import { AutoScalingClient, paginateDescribeAutoScalingGroups } from '@aws-sdk/client-auto-scaling';
 import {
   CloudFormationClient,
@@ -16,6 +17,7 @@ import {
 import { DeleteTableCommand, DynamoDBClient, UpdateTableCommand } from '@aws-sdk/client-dynamodb';
 import { EC2Client, paginateDescribeInstances, TerminateInstancesCommand } from '@aws-sdk/client-ec2';
 import { KMSClient, ScheduleKeyDeletionCommand } from '@aws-sdk/client-kms';
+import { classifyFailedCall } from '#model/reports/failedCalls.ts';
 import { perRegion } from '../../../tasks/aws/clients.ts';
 import { deleteBucket, emptyBucket } from '../../../tasks/aws/objects.ts';
 import { listed } from '../../../tasks/aws/pages.ts';
@@ -126,9 +128,9 @@ async function onceLoggedIn<Result>(progress: Progress, work: () => Promise<Resu
       return await work();
     } catch (error) {
       const { name, message } = error as Error;
+      if (classifyFailedCall(error) !== 'noCredentials' || loggedOut.has(progress)) throw error;
       // The SDK does not read fixed credentials again.
-      if (/^(ExpiredToken|RequestExpired)/.test(name)) throw new Error(`${message}. Renew your credentials first`);
-      if (!/^(Credentials|Token)ProviderError$/.test(name) || loggedOut.has(progress)) throw error;
+      if (!name.endsWith('ProviderError')) throw new Error(`${message}. Renew your credentials first`);
       progress.say(`Waiting up to 10 minutes for you to log in again, in another terminal: ${message}`);
       pause ??= pauses(progress, 10);
       await pause(message).catch(() => loggedOut.add(progress));

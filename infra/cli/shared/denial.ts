@@ -1,11 +1,11 @@
-import { isDenied } from '../../../tasks/aws/granted.ts';
+import { classifyFailedCall } from '#model/reports/failedCalls.ts';
 import { findPolicyWith } from '../../cdk/operatorPolicies.ts';
 import { commandLine } from './options.ts';
 
 /** Returns a sentence that names the policy with the lacking permission; null if AWS has not denied a call. */
 export function adviseOnDenial(error: unknown): string | null {
-  if (!(error instanceof Error)) return null;
-  if (!isDenied(error)) return adviseOnDenial(error.cause);
+  if (!(error instanceof Error) || classifyFailedCall(error) !== 'denied') return null;
+  if (classifyFailedCall(error.cause) === 'denied') return adviseOnDenial(error.cause);
   // IAM guide: Troubleshoot access denied error messages. Some services do not name the action.
   const [, action = ''] = /not authorized to perform: ([\w-]+:\w+)/.exec(error.message) ?? [];
   const policy = findPolicyWith(action);

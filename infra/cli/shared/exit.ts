@@ -1,22 +1,27 @@
 /** Sets the exit code of a command: its result, 2 for invalid options, or 1 after a failure. */
+import { classifyFailedCall } from '#model/reports/failedCalls.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { preventExitDeadlock } from '../../../agent/host/exitDeadlock.ts';
 
 const exitCodeOf = (error: Error) => (error instanceof Fault && error.name === 'InvalidInput' ? 2 : 1);
 
-/** The AWS SDK has no names for these errors, and its messages do not know the options. */
-const remedies: readonly (readonly [message: RegExp, remedy: string])[] = [
-  [/Region is missing/, 'Add --region NAME, or set AWS_REGION'],
-  [
-    /Could not (load|resolve) credentials|security token included in the request is (expired|invalid)/,
-    'Log in to AWS, or name a profile with --profile NAME or AWS_PROFILE',
-  ],
-];
+/** The messages of the AWS SDK do not know the options. */
+function findRemedy(error: Error): string | undefined {
+  if (/Region is missing/.test(error.message)) return 'Add --region NAME, or set AWS_REGION';
+  if (classifyFailedCall(error) !== 'noCredentials') return undefined;
+  return lacksSts(error)
+    ? "STS does not answer. A profile with role_arn calls STS in the profile's own region, whatever --region says: if that region is lost, use a profile with another region"
+    : 'Log in to AWS, or name a profile with --profile NAME or AWS_PROFILE';
+}
 
-export function errorText({ message }: Error): string {
+function lacksSts(error: Error): boolean {
+  return error.cause instanceof Error && (classifyFailedCall(error.cause) === 'unreachable' || lacksSts(error.cause));
+}
+
+export function errorText(error: Error): string {
   // That heading is about the inputs of state machines, and the message can end with a command to paste.
-  const text = message.replace(/ \(runbook: \S+#invalid-input\)$/, '');
-  const [, remedy] = remedies.find(([pattern]) => pattern.test(text)) ?? [];
+  const text = error.message.replace(/ \(runbook: \S+#invalid-input\)$/, '');
+  const remedy = findRemedy(error);
   return remedy === undefined ? text : `${text.replace(/\.$/, '')}. ${remedy}`;
 }
 

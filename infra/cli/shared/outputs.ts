@@ -1,7 +1,7 @@
 /** Reads the outputs of a cluster's stack, and configures the AWS SDK for it. */
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { isSilence } from '../../../tasks/aws/passingErrors.ts';
+import { classifyFailedCall } from '#model/reports/failedCalls.ts';
 import { readSmallFile } from '../../package/smallFile.ts';
 import { type Account, type ClusterLocation, commandFor } from './clusterLocation.ts';
 import { adviseOnDenial } from './denial.ts';
@@ -83,7 +83,7 @@ export function explained(error: Error, location: ClusterLocation): Error {
     return new Error(
       `the local cluster in ${resolve(location.data)} does not answer; check that npm start is still running, or start it again with '${commandFor(location, 'start')}'`,
     );
-  if (!isSilence(error)) return error;
+  if (classifyFailedCall(error) !== 'unreachable') return error;
   return new Error(
     `the local AWS does not answer: ${error.message}. If you took the home region away, the page still shows the members, and has the button Bring back`,
   );

@@ -1,10 +1,12 @@
 /** Reads stacks. Region, credentials and endpoint come from the environment, as for any AWS tool. */
+
 import {
   CloudFormationClient,
   DescribeStacksCommand,
   paginateDescribeStacks,
   type Stack,
 } from '@aws-sdk/client-cloudformation';
+import { rethrowAsNoCredentials } from '#model/reports/failedCalls.ts';
 import { listed } from '../../../tasks/aws/pages.ts';
 import { parseFarDescription, parseHomeDescription } from '../../cdk/names.ts';
 import { commandLine, refusal } from './options.ts';
@@ -27,6 +29,8 @@ export type HomeStack = DescribedStack & { readonly cluster: string };
 /** @throws Fault `InvalidInput` if the stack does not exist */
 export async function describeStack(StackName: string): Promise<DescribedStack> {
   const client = new CloudFormationClient({});
+  const { credentials } = client.config;
+  client.config.credentials = () => credentials().catch(rethrowAsNoCredentials);
   const { Stacks = [] } = await client.send(new DescribeStacksCommand({ StackName })).catch(async (error: Error) => {
     if (!/does not exist/.test(error.message))
       throw new Error(`the stack ${StackName} cannot be read: ${error.message}`, { cause: error });

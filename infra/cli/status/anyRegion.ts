@@ -1,7 +1,7 @@
 /** Lets `status` address any region of a cluster, and names the way on if that region is silent. */
 import { CloudFormationClient } from '@aws-sdk/client-cloudformation';
+import { classifyFailedCall } from '#model/reports/failedCalls.ts';
 import { Fault } from '#model/reports/faults.ts';
-import { isSilence } from '../../../tasks/aws/passingErrors.ts';
 import { type ClusterLocation, commandFor } from '../shared/clusterLocation.ts';
 import { endSilentRequests, type SilentService } from '../shared/deadline.ts';
 import { say } from '../shared/invocation.ts';
@@ -21,7 +21,7 @@ export async function withStackOfRegion(location: StackLocation, work: Work): Pr
   try {
     return await withEitherStack(location, work);
   } catch (error) {
-    if (!isSilence(error as Error)) throw error;
+    if (classifyFailedCall(error) !== 'unreachable') throw error;
     const region = await readSelectedRegion();
     const failure = `The region ${region} does not answer: ${(error as Error).message}`;
     throw new Error(`${failure}\n${adviseOtherRegion(location, region)}`, { cause: error });

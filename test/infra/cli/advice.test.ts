@@ -35,8 +35,8 @@ test.each([
 );
 
 test.each([
-  ['the stack a cannot be read: Region is missing', '--region'],
-  ['Could not load credentials from any providers', '--profile'],
-])('the error "%s" of the AWS SDK names %s', (message, option) =>
-  expect(errorText(new Error(message))).toContain(option),
+  ['the stack a cannot be read: Region is missing', '--region', 'Error'],
+  ['Could not load credentials from any providers', '--profile', 'CredentialsProviderError'],
+])('the error "%s" of the AWS SDK names %s', (message, option, name) =>
+  expect(errorText(Object.assign(new Error(message), { name }))).toContain(option),
 );

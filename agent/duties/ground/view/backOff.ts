@@ -1,6 +1,6 @@
 /** Pauses all reads of a region's group and instances after AWS has throttled one. */
+import { classifyFailedCall } from '#model/reports/failedCalls.ts';
 import { chooseBackOffMs } from '#model/rules/regionReads.ts';
-import { AwsCallError } from '../../../clients/aws/awsErrors.ts';
 import type { Instances } from '../../../clients/aws/group.ts';
 import type { Clock } from '../../../host/clock.ts';
 
@@ -29,9 +29,9 @@ export function withBackOff(
         throttled[service] = 0;
         return answer;
       } catch (error) {
-        if (error instanceof AwsCallError && error.isThrottled) {
+        if (classifyFailedCall(error) === 'throttled') {
           const untilMs = clock.monotonicMs() + chooseBackOffMs(++throttled[service], chance());
-          pause = { untilMs: Math.max(untilMs, pause?.untilMs ?? 0), error };
+          pause = { untilMs: Math.max(untilMs, pause?.untilMs ?? 0), error: error as Error };
         }
         throw error;
       }

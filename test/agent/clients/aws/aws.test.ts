@@ -5,6 +5,7 @@ import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { describe, expect, jest, test } from '@jest/globals';
 import aws4 from 'aws4';
+import { type CallFailure, classifyFailedCall } from '#model/reports/failedCalls.ts';
 import { identityRequest, proofHeaders } from '#model/security/callerIdentity.ts';
 import { type Aws, createAws } from '../../../../agent/clients/aws/aws.ts';
 import { createHostedZone } from '../../../../agent/clients/aws/hostedZone.ts';
@@ -46,10 +47,33 @@ describe('retries', () => {
     expect(received).toHaveLength(3);
   });
 
-  test('a call that stays throttled reports it', async () => {
+  const ofEc2 = (status: number, code: string): Reply => [status, xml('Response/Errors/Error', refusal(code))];
+
+  test.each<[CallFailure, Call, Reply]>([
+    ['throttled', 'ec2', ofEc2(503, 'RequestLimitExceeded')],
+    ['throttled', 'read', [400, '{"__type":"ProvisionedThroughputExceededException"}']],
+    ['throttled', 'read', [429, 'slow down']],
+    ['unreachable', 'ec2', ofEc2(503, 'Unavailable')],
+    ['unreachable', 'read', [502, 'Bad Gateway']],
+    ['unreachable', 'read', hangUp],
+    ['denied', 'ec2', ofEc2(403, 'UnauthorizedOperation')],
+    ['noCredentials', 'ec2', ofEc2(401, 'AuthFailure')],
+    ['other', 'ec2', ofEc2(400, 'InvalidParameterValue')],
+  ])('a call that keeps failing counts as %s (%#)', async (expected, call, reply) => {
     withoutPauses();
-    const { aws } = await mockAws([[503, xml('Response/Errors/Error', refusal('RequestLimitExceeded'))]]);
-    await expect(calls.ec2(aws)).rejects.toMatchObject({ code: 'RequestLimitExceeded', isThrottled: true });
+    expect(await calls[call]((await mockAws([reply])).aws).catch(classifyFailedCall)).toBe(expected);
+  });
+
+  test('a call whose time runs out after throttling counts as throttled', async () => {
+    withoutPauses();
+    const { aws } = await mockAws([throttled, () => {}]);
+    expect(await calls.read(aws).catch(classifyFailedCall)).toBe('throttled');
+  });
+
+  test('a call for which the metadata service has no credentials says so', async () => {
+    const { aws, metadata } = await mockAws([empty]);
+    metadata.credentials = () => Promise.reject(Object.assign(new Error('timed out'), { code: 'ETIMEDOUT' }));
+    expect(await calls.read(aws).catch(classifyFailedCall)).toBe('noCredentials');
   });
 
   test.each<[Call, Reply]>([
@@ -221,8 +245,9 @@ test.each<[Call, string, Reply]>([
   ['change', ': InvalidChangeBatch: why', [400, xml('ErrorResponse/Error', refusal('InvalidChangeBatch'))]],
   ['change', ': InvalidChangeBatch: why', [400, xml('InvalidChangeBatch/Messages/Message', 'why')]],
 ])('a rejected call %s throws "%s" (%#)', async (call, message, reply) => {
-  const expected = { name: 'AwsCallError', message: expect.stringContaining(message), isThrottled: false };
-  await expect(calls[call]((await mockAws([reply])).aws)).rejects.toMatchObject(expected);
+  const expected = { name: 'AwsCallError', message: expect.stringContaining(message) };
+  const error = await calls[call]((await mockAws([reply])).aws).catch((thrown) => thrown);
+  expect([error, classifyFailedCall(error)]).toMatchObject([expected, 'other']);
 });
 
 test.each<[Call, string]>([
