@@ -13,6 +13,10 @@ text { font-family: Helvetica, Arial, sans-serif; font-size: 12px; fill: #1f2937
 .kind-choice > polygon { fill: #fffbeb; stroke: #b45309 }
 .kind-succeed > path { fill: #ecfdf5; stroke: #047857 }
 .kind-fail > polygon { fill: #fef2f2; stroke: #b91c1c }
+.after-error.state > path, .after-error.state > polygon { fill: white; stroke: #d1d5db }
+.after-error.edge path { stroke: #d1d5db }
+.after-error.edge polygon { fill: #d1d5db; stroke: #d1d5db }
+.after-error text { fill: #6b7280 }
 </style>
 <rect x="-10%" y="-10%" width="120%" height="120%" fill="white"/>`;
 

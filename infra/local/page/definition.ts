@@ -51,6 +51,17 @@ export function allStates(definition: Definition): (readonly [name: string, stat
   ]);
 }
 
+/** Returns the names of the states that an execution can enter without an error. Only a `Catch` leads to the others. */
+export function listUsualStates({ StartAt, States }: Definition): readonly string[] {
+  const reached = new Set([StartAt]);
+  for (const name of reached) {
+    const { Next, Default, Choices = [] } = States[name] ?? {};
+    for (const next of [Next, Default, ...Choices.map((rule) => rule.Next)]) if (next) reached.add(next);
+  }
+  const inner = Object.entries(States).flatMap(([name, state]) => (reached.has(name) ? innerMachines(state) : []));
+  return [...reached, ...inner.flatMap(listUsualStates)];
+}
+
 /** Returns the label of a Choice's default edge (workflows/states/choices.ts). Earlier releases have no such comment. */
 export function defaultLabel({ Comment = '', Choices = [] }: StateDefinition): string {
   const [only, ...others] = Choices;

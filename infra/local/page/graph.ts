@@ -5,6 +5,7 @@ import {
   defaultLabel,
   innerMachines,
   isHalt,
+  listUsualStates,
   type StateDefinition,
 } from './definition.ts';
 
@@ -24,10 +25,11 @@ const shapes: Readonly<Record<string, string>> = {
 /**
  * Converts a definition to DOT, from top to bottom. Each state's node has the SVG id `state:NAME` (percent-encoded) and
  * the class `state`. A Map or Parallel is a cluster that contains a node for the state itself and its branches. The
- * next state is connected to a small exit point, so that the edge leaves the frame.
+ * next state is connected to a small exit point, so that the edge leaves the frame. The states that only a `Catch`
+ * leads to, and their edges, have the class `after-error`.
  */
 export function graphOf(definition: Definition): string {
-  const drawing = new Drawing();
+  const drawing = new Drawing(listUsualStates(definition));
   drawing.machine(definition, 'Start', 'End');
   return [
     'digraph machine {',
@@ -50,10 +52,21 @@ export function elementId(name: string): string {
 class Drawing {
   readonly lines: string[] = [];
   private containers = 0;
+  private readonly usualStates: readonly string[];
+
+  constructor(usualStates: readonly string[]) {
+    this.usualStates = usualStates;
+  }
+
+  private classes(base: string, state: string): string {
+    return `class="${base}${this.usualStates.includes(state) ? '' : ' after-error'}"`;
+  }
 
   /** Adds all states of a machine, between an entry node and an exit node. */
   machine(machine: Definition, entry: string, exit: string): void {
-    this.lines.push(`${quote(entry)} -> ${stateId(machine.StartAt)} [weight=10, class="transition"];`);
+    this.lines.push(
+      `${quote(entry)} -> ${stateId(machine.StartAt)} [weight=10, ${this.classes('transition', machine.StartAt)}];`,
+    );
     const drawn = new Map<string, StateDefinition>();
     const visit = (name: string, before: readonly string[]): void => {
       const state = machine.States[name];
@@ -63,7 +76,8 @@ class Drawing {
       for (const { next } of transitions(state).reverse()) visit(next, [...before, name]);
     };
     for (const name of [machine.StartAt, ...Object.keys(machine.States)]) visit(name, []);
-    for (const { from, next, label } of catches([...drawn])) this.edge(stateId(from), next, label, 'catch');
+    for (const { from, next, label } of catches([...drawn]))
+      this.edge(stateId(from), stateId(next), label, 'class="catch after-error", style=dashed, weight=1');
   }
 
   /** @param before the states on the way from the start */
@@ -71,10 +85,14 @@ class Drawing {
     const inner = innerMachines(state);
     const leave = inner.length === 0 ? stateId(name) : this.container(name, state, inner);
     if (inner.length === 0) this.node(name, state);
-    for (const { next, label } of transitions(state).reverse())
-      this.edge(leave, next, label, 'transition', before.includes(next) || resumesWork(state));
+    const classes = this.classes('transition', name);
+    for (const { next, label } of transitions(state).reverse()) {
+      // Graphviz would reverse any edge of a loop, and begin in its middle.
+      if (before.includes(next) || resumesWork(state)) this.edge(stateId(next), leave, label, `${classes}, dir=back`);
+      else this.edge(leave, stateId(next), label, `${classes}, weight=10`);
+    }
     if (state.End === true || state.Type === 'Succeed') {
-      this.lines.push(`${leave} -> ${quote(exit)} [weight=5, class="transition"];`);
+      this.lines.push(`${leave} -> ${quote(exit)} [weight=5, ${classes}];`);
     }
   }
 
@@ -82,7 +100,7 @@ class Drawing {
     const label = wrap(name, boxColumns);
     const shape = shapes[drawnType(state)] ?? '';
     this.lines.push(
-      `${stateId(name)} [label=${quote(label)}, id=${quote(elementId(name))}, class="state ${kind(state)}"${shape}];`,
+      `${stateId(name)} [label=${quote(label)}, id=${quote(elementId(name))}, ${this.classes(`state ${kind(state)}`, name)}${shape}];`,
     );
   }
 
@@ -96,7 +114,7 @@ class Drawing {
     // A single state is its own exit, which saves a row.
     if (only !== undefined && others.length === 0 && innerMachines(only[1]).length === 0) {
       this.node(...only);
-      this.edge(stateId(name), only[0], '', 'transition');
+      this.edge(stateId(name), stateId(only[0]), '', `${this.classes('transition', name)}, weight=10`);
       this.lines.push('}');
       return stateId(only[0]);
     }
@@ -111,12 +129,9 @@ class Drawing {
     return quote(exit);
   }
 
-  /** @param isBack whether it closes a loop. Graphviz would reverse any edge of the loop, and begin in its middle */
-  private edge(from: string, next: string, label: string, kindOfEdge: 'transition' | 'catch', isBack = false): void {
-    const dashed = kindOfEdge === 'catch' ? ', style=dashed, weight=1' : ', weight=10';
+  private edge(from: string, to: string, label: string, attributes: string): void {
     const text = label === '' ? '' : `, label=${quote(` ${wrap(label, labelColumns).replaceAll('\n', ' \n ')} `)}`;
-    if (isBack) this.lines.push(`${stateId(next)} -> ${from} [class="${kindOfEdge}", dir=back${text}];`);
-    else this.lines.push(`${from} -> ${stateId(next)} [class="${kindOfEdge}"${dashed}${text}];`);
+    this.lines.push(`${from} -> ${to} [${attributes}${text}];`);
   }
 }
 

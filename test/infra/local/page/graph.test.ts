@@ -72,6 +72,24 @@ describe('graphOf', () => {
     ]);
   });
 
+  test('marks the states that only a Catch leads to, also inside a container', async () => {
+    const Catch = (Next: string) => [{ ErrorEquals: ['States.ALL'], Next }];
+    const svg = await svgOf(
+      graphOf({
+        StartAt: 'Work',
+        States: {
+          Work: { Type: 'Task', Next: 'Check', Catch: Catch('Undo') },
+          Check: { Type: 'Task', Next: 'Done', Catch: Catch('Done') },
+          Undo: { Type: 'Map', Next: 'Explain', ItemProcessor: { StartAt: 'Each', States: { Each: pass } } },
+          Explain: { Type: 'Pass', Next: 'Check' },
+          Done: { Type: 'Succeed' },
+        },
+      }),
+    );
+    const faint = [...svg.replaceAll('&#45;', '-').matchAll(/id="state:(\w+)" class="[^"]*after-error/g)];
+    expect(faint.map(([, name]) => name).sort()).toEqual(['Each', 'Explain', 'Undo']);
+  });
+
   test('merges several edges to the same state', () => {
     const dot = graphOf({
       StartAt: 'Ask',
