@@ -124,7 +124,7 @@ async function status(): Promise<number> {
 }
 
 function statusText(described: Description): string {
-  const { instanceId, cluster, phase, reason, etcd, member, health, problems, interventions, waits = [] } = described;
+  const { instanceId, cluster, phase, reason, etcd, member, health, problems, interventions, waits } = described;
   const reasons = health.verdict === 'healthy' ? [] : health.reasons.map((line) => `          ${line}`);
   const runs = etcd.pid === null ? 'not running' : `${etcd.version}, process ${etcd.pid}`;
   const lastExit = etcd.lastExit === null ? '' : `; last: ${etcd.lastExit}`;
@@ -136,8 +136,8 @@ function statusText(described: Description): string {
     `cluster   ${member === null ? 'unknown' : `${member.clusterId}, version ${member.clusterVersion}, ${member.members.length} members, ${leader}`}`,
     `health    ${health.verdict}`,
     ...reasons,
-    ...(interventions?.pauses ?? []).map((one) => `pause     ${describePause(one)}`),
-    ...(interventions?.withheld ?? []).map(({ does, at }) => `withheld  at ${at}, the agent would ${does}`),
+    ...interventions.pauses.map((one) => `pause     ${describePause(one)}`),
+    ...interventions.withheld.map(({ does, at }) => `withheld  at ${at}, the agent would ${does}`),
     ...waits.map((wait) => `waits     ${wait.remedy}, for ${Math.round(wait.forMs / 1_000)} s: ${wait.reason}`),
     ...problems.map(({ text, heading }) => `problem   ${text} (docs/runbook.md#${heading})`),
     '',

@@ -20,7 +20,7 @@ export interface PhaseReport {
   readonly phase: AgentPhase;
   /** Why the agent is in this phase, or what it waits for. */
   readonly reason: string;
-  /** Code of `reason` while the agent joins or leaves. Absent in agents of 1.0. */
+  /** Code of `reason` while the agent joins or leaves. */
   readonly code?: ReasonCode;
 }
 
@@ -31,15 +31,13 @@ export interface Description extends PhaseReport {
   readonly zone: string;
   readonly address: string;
   readonly agentVersion: string;
-  /** The major release of Node that runs the agent. Absent in agents of earlier releases. */
-  readonly node?: number;
-  /** Revision of the user data that launched this instance (infra/cdk/members/revisions.ts). Absent in agents of 1.0. */
-  readonly userDataRevision?: number;
-  /** Absent in agents that know no drills, and would pause their repairs under its lock. */
+  /** The major release of Node that runs the agent. */
+  readonly node: number;
+  /** Revision of the user data that launched this instance (infra/cdk/members/revisions.ts). */
+  readonly userDataRevision: number;
+  /** Only the tasks of 1.4 read these three, also after a rollback. */
   readonly knowsDrills?: true;
-  /** Absent in agents that lack the command `reviveMember`. */
   readonly knowsRevival?: true;
-  /** Absent in agents that do not read the item `given-up`. */
   readonly knowsGivenUp?: true;
   readonly etcd: {
     readonly pid: number | null;
@@ -49,8 +47,8 @@ export interface Description extends PhaseReport {
     readonly crashes: number;
     readonly lastExit: string | null;
   };
-  /** Of the last day, without drills and requested stops; null: none. Absent in agents of earlier releases. */
-  readonly recentCrashes?: { readonly etcd: RecentCrashes | null; readonly agent: RecentCrashes | null };
+  /** Of the last day, without drills and requested stops; null: none. */
+  readonly recentCrashes: { readonly etcd: RecentCrashes | null; readonly agent: RecentCrashes | null };
   readonly member: {
     readonly id: string | null;
     readonly clusterId: string | null;
@@ -63,11 +61,11 @@ export interface Description extends PhaseReport {
   /** When the first of its certificates expires, ISO 8601; null: plain HTTP. */
   readonly tls: {
     readonly endsAt: string;
-    /** The whole validity of that certificate. Absent for agents before 1.5. */
+    /** The whole validity of that certificate. Absent for agents of 1.4. */
     readonly lifetimeSeconds?: number;
-    /** DNS names in the server certificate. Absent for agents of 1.0. */
-    readonly names?: readonly string[];
-    /** The number of the cluster's CA certificates that etcd has read at its start. Absent for agents before 1.4. */
+    /** DNS names in the server certificate. */
+    readonly names: readonly string[];
+    /** The number of the cluster's CA certificates that etcd has read at its start. Absent: unknown. */
     readonly trustedCount?: number | undefined;
     /** What was taken back from clients before etcd started. Absent for agents of 1.4. */
     readonly takenBack?: TakenBack;
@@ -77,23 +75,21 @@ export interface Description extends PhaseReport {
   /** Set until the member has restarted after an adoption with TLS. */
   readonly admitsOldPeers?: true | undefined;
   readonly health: HealthVerdict;
-  /** What the agent has found out about its member. Absent in agents of earlier releases. */
+  /** What the agent has found out about its member. Absent until its duties run. */
   readonly diagnosis?: Diagnosis;
   /** Whether it answers linearizable reads, also while an alarm blocks writes: then it counts for the quorum. */
   readonly answersReads: boolean;
-  /** Whether etcd itself reports that it has no leader. False if it does not answer; absent in agents of 1.0. */
-  readonly seesNoLeader?: boolean;
-  /** Only in the result of `describe`. Absent if etcd does not answer, and in agents of earlier releases. */
+  /** Whether etcd itself reports that it has no leader. False if it does not answer. */
+  readonly seesNoLeader: boolean;
+  /** Only in the result of `describe`. Absent if etcd does not answer. */
   readonly auth?: ObservedAuth;
   /** Problems that an operator has to solve. */
   readonly problems: readonly Problem[];
-  /** Absent in agents of earlier releases, which obey no pause. */
-  readonly interventions?: InterventionReport;
-  /** Absent in agents of earlier releases. */
-  readonly waits?: readonly LongWait[];
+  readonly interventions: InterventionReport;
+  readonly waits: readonly LongWait[];
   /** The v3 backend; null if there is none, or it does not answer. */
   readonly database: DatabaseSize | null;
-  /** etcd's raft log. Absent in agents of earlier releases, and until the data volume was read. */
+  /** etcd's raft log. Absent until the data volume was read. */
   readonly log?: LogSize | undefined;
   /** A warning that this member's database is far larger than its data, or was within the last hour. Absent: none. */
   readonly sizeWarning?: string | undefined;
@@ -101,7 +97,7 @@ export interface Description extends PhaseReport {
   readonly latency: LatencyP99 | null;
   /**
    * Ids of the voters with which its etcd had no connection within the last seconds, while it served. Absent: none, or
-   * unknown, as with agents of earlier releases.
+   * unknown.
    */
   readonly unconnectedPeers?: readonly string[] | undefined;
   /** The last round of the leader's housekeeping; null on every other member. */
@@ -112,7 +108,7 @@ export interface Description extends PhaseReport {
   readonly dns: {
     readonly verdict: 'inSync' | 'changed' | 'unknown' | 'notOurs';
     readonly reason: string;
-    /** Of the clients' names, when the zone was last read. Null: unknown. Absent with agents of earlier releases. */
+    /** Of the clients' names, when the zone was last read. Null or absent: unknown. */
     readonly targets?: readonly NameTarget[] | null | undefined;
   } | null;
   /** Time of the last backup of the cluster, ISO 8601; null: none, or unknown. */
@@ -180,7 +176,7 @@ export interface HousekeepingRound {
   readonly at: string;
   /** Why the round changed nothing; null: it ran. */
   readonly paused: string | null;
-  /** Code of `paused`. Absent if it ran, and in agents of 1.0. */
+  /** Code of `paused`. Absent if it ran. */
   readonly code?: ReasonCode;
   readonly findings: readonly Finding[];
 }

@@ -9,7 +9,6 @@ import {
   StopExecutionCommand,
 } from '@aws-sdk/client-sfn';
 import { inOwnRegion } from './clients.ts';
-import { onceGranted } from './granted.ts';
 import { listed } from './pages.ts';
 
 const client = inOwnRegion(() => new SFNClient({}));
@@ -75,17 +74,13 @@ export async function readStart(executionArn: string): Promise<{ readonly input:
 
 export const hasEnded = async (executionArn: string): Promise<boolean> => (await readEnd(executionArn)) !== null;
 
-/** A deployment grants the permission while executions run. */
-const grantedWithinMs = 20_000;
-
 /**
  * Returns how often an execution that is calling a task has been redriven. DescribeExecution is eventually consistent:
  * it can still show the end before a redrive, or not know a new execution.
  */
 export async function readRedrives(executionArn: string): Promise<number> {
   try {
-    const describe = () => client().send(new DescribeExecutionCommand({ executionArn }));
-    const { status, redriveCount = 0 } = await onceGranted(describe, grantedWithinMs);
+    const { status, redriveCount = 0 } = await client().send(new DescribeExecutionCommand({ executionArn }));
     return status === 'RUNNING' ? redriveCount : redriveCount + 1;
   } catch (error) {
     if (['ExecutionDoesNotExist', 'InvalidArn'].includes((error as Error).name)) return 0;

@@ -174,7 +174,7 @@ export const checkStrength: Handler<'checkStrength'> = async (input) => {
   const problems = strengthProblems(groups, reports, lock.purpose === 'RollingUpgrade');
   const waitSeconds = chooseCheckSeconds(input.loss, Date.now());
   if (problems.length === 0) {
-    const isPausing = pausesUntil !== undefined && !isOver(pausesUntil);
+    const isPausing = !isOver(pausesUntil);
     return {
       isFull: !isPausing,
       waitsFor: isPausing ? [`the pause between two members ends at ${pausesUntil}`] : [],

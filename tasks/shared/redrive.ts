@@ -1,5 +1,6 @@
 /** The checks of a redriven execution. decide/redrive.ts has the rule. */
 
+import { oldestUpdatable } from '#model/record/agentRelease.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { readRedrives } from '../aws/executions.ts';
 import { readLock } from '../aws/record.ts';
@@ -9,8 +10,7 @@ import { describeNestedRedrive, describeRefusedRedrive, hasResumed, isSafeAfterR
 import type { RedriveInput, TakeLockInput, TaskEvent } from './tasks.ts';
 
 /**
- * Runs before every task. An execution keeps the definition with which it started, and those of earlier releases do not
- * send their number of redrives.
+ * Runs before every task.
  * @throws Fault `Redriven` if the task's input is from before a redrive
  */
 export async function refuseStaleTask({ task, input, execution, redrives, parent }: TaskEvent): Promise<void> {
@@ -19,17 +19,19 @@ export async function refuseStaleTask({ task, input, execution, redrives, parent
   if (isSafeAfterRedrive(task) && !isPlannedAfterLoss) return;
   if ((isOwnStep(execution) || isTakeBack(execution)) && ['checkUpgrade', 'checkRotation'].includes(task))
     await refuseStaleStep(execution, input);
-  const ownRedrives = redrives ?? (await readRedrives(execution));
   const top = parent?.execution ?? (input as { execution?: string } | null)?.execution ?? execution;
-  if (ownRedrives > 0 && top !== execution) throw new Fault('Redriven', describeNestedRedrive(execution, top));
   // A redriven parent starts a new nested execution, with its old input.
-  const topRedrives = parent === undefined ? ownRedrives : (parent.redrives ?? (await readRedrives(top)));
+  const topRedrives = parent === undefined ? redrives : parent.redrives;
+  // An execution keeps the definition with which it started.
+  if (redrives === undefined || topRedrives === undefined)
+    throw new Fault('Redriven', `${top} was started by a release before ${oldestUpdatable}: start a new execution`);
+  if (redrives > 0 && top !== execution) throw new Fault('Redriven', describeNestedRedrive(execution, top));
   if (topRedrives === 0) return;
   const lock = await readLock();
   if (!hasResumed(lock, top, topRedrives)) throw new Fault('Redriven', describeRefusedRedrive(lock, top));
 }
 
-/** A redriven Maintenance starts its last step again. A step that was chosen before the deployment names no parent. */
+/** A redriven Maintenance starts its last step again. */
 async function refuseStaleStep(execution: string, input: unknown): Promise<void> {
   const parent = (input as { request?: Record<string, string> }).request?.[parentField];
   if (parent !== undefined && (await readRedrives(parent)) === 0) return;

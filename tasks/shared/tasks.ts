@@ -9,7 +9,7 @@ export interface TaskEvent {
   readonly state: string;
   /** ARN of the execution. */
   readonly execution: string;
-  /** How often it has been redriven. Absent in executions of earlier releases. */
+  /** How often it has been redriven. A task refuses an event without it. */
   readonly redrives?: number;
   /** The same of the execution that has started an internal machine. */
   readonly parent?: Pick<TaskEvent, 'execution' | 'redrives'>;
@@ -47,14 +47,14 @@ export interface Loss {
   /** For a person. */
   readonly summary: string;
   readonly continues: true;
-  /** Start of the wait in ISO 8601. Absent if an earlier release has found the loss. */
-  readonly beganAt?: string;
+  /** Start of the wait in ISO 8601. */
+  readonly beganAt: string;
   /** Such as `i-0123 was lost`. */
   readonly what: string;
   /** ISO 8601. The operation halts if the cluster lacks its full strength then. */
   readonly deadline: string;
-  /** ISO 8601. The end of the operator's pause after a member. Absent in earlier releases, which have a state for it. */
-  readonly pausesUntil?: string;
+  /** ISO 8601. The end of the operator's pause after a member. */
+  readonly pausesUntil: string;
   /** The silent members, if AWS has reported no loss. The operation halts at `until` (ISO 8601), unless AWS has by then. */
   readonly silence?: { readonly members: readonly string[]; readonly until: string };
   /** As in the lock, including the plan that follows. */

@@ -41,13 +41,14 @@ export const findCrashesOrLoss: Handler<'findLoss'> = async (input) => {
   if (crashing.length === 0) return findLoss(input);
   const { replans = 0 } = await renewLease(input);
   const what = `etcd exits repeatedly on ${crashing.join(', ')}`;
-  const nowMs = Date.now();
+  const now = new Date();
   return {
     summary: `The way back plans again, because ${what}. The new plan starts these members with the old release first.`,
     continues: true,
     what,
-    beganAt: new Date(nowMs).toISOString(),
-    deadline: new Date(nowMs + input.waitSeconds * 1_000).toISOString(),
+    beganAt: now.toISOString(),
+    pausesUntil: now.toISOString(),
+    deadline: new Date(now.getTime() + input.waitSeconds * 1_000).toISOString(),
     replans: replans + 1,
   };
 };

@@ -40,18 +40,12 @@ const slowDown = new Set(['Throttling', 'ThrottlingException', 'PriorRequestNotC
 
 /** How long the agent does without latency records that Route 53 has rejected, before it tries them again. */
 const withoutLatencyMs = 600_000;
-/** The same for a name that it was denied. That name does not follow the members meanwhile. */
-const deniedMs = 30_000;
 
 /** Errors of Route 53 for a batch that never succeeds. */
 const refusal = new Set(['InvalidChangeBatch', 'InvalidInput']);
 
 function isRefusal(error: unknown): boolean {
   return error instanceof AwsCallError && refusal.has(error.code);
-}
-
-function isDenial(error: unknown): boolean {
-  return error instanceof AwsCallError && error.code.startsWith('AccessDenied');
 }
 
 function isSlowDown(error: unknown): boolean {
@@ -72,8 +66,6 @@ export function createDns({ identity: { cluster, address }, aws, record, log, cl
   let pauseMs = 0;
   /** No latency records are created until this time, since Route 53 rejected them. */
   let alikeUntilMs = Number.NEGATIVE_INFINITY;
-  /** The name `CLUSTER.ZONE` is left out until this time: the stack of this region may still be that of 1.0. */
-  let deniedUntilMs = Number.NEGATIVE_INFINITY;
   const logChange = logChanges(log);
 
   /** @param again whether Route 53 has already rejected a batch in this round */
@@ -85,11 +77,10 @@ export function createDns({ identity: { cluster, address }, aws, record, log, cl
     // A renewed certificate moves names, but does not change the facts.
     if (members.some(({ certified }) => certified !== undefined && !hasAllNames(certified, domain))) pace.noteTrouble();
     const sets = await zone.recordSets(facts.zoneId, domain);
-    const isDenied = clock.monotonicMs() < deniedUntilMs;
     const taken = sets.some((one) => isMadeByCluster(one, domain) && hasSeveralValuesByLatency(one));
     const alike = clock.monotonicMs() < alikeUntilMs && !taken;
     const regions = alike ? facts.regions.slice(0, 1) : facts.regions;
-    const known = { ...facts, cluster, members, regions, ...(isDenied && { skipped: [domain] }) };
+    const known = { ...facts, cluster, members, regions };
     const decision = decideDnsChanges(known, sets);
     const values = listNameValues(known, sets, decision.verdict !== 'notOurs');
     // After the changes, which must not wait for the record.
@@ -98,12 +89,7 @@ export function createDns({ identity: { cluster, address }, aws, record, log, cl
     if (decision.verdict === 'change' || (decision.verdict === 'notOurs' && decision.batches.length > 0))
       return withTargets(await submitBatches(facts, decision, again));
     // The records are in sync as far as possible: some members may have none.
-    const remarks = [
-      ...(alike ? [answeredAlike] : []),
-      ...(isDenied ? [`this agent may not change ${domain}: deploy all stacks of the cluster`] : []),
-      ...decision.taken,
-      ...listMemberProblems(members),
-    ];
+    const remarks = [...(alike ? [answeredAlike] : []), ...decision.taken, ...listMemberProblems(members)];
     const { verdict, desired, actual } = decision;
     const remark = 'reason' in decision ? decision.reason : remarks.join('; ');
     return withTargets({ verdict, reason: remark, desired, actual, changeIds: [] });
@@ -125,9 +111,6 @@ export function createDns({ identity: { cluster, address }, aws, record, log, cl
       try {
         changeIds.push(await submit(facts.zoneId, batch, decision));
       } catch (error) {
-        if (isDenial(error) && batch.changes.some(({ recordSet }) => recordSet.name === domain)) {
-          return retryWithoutDomain(facts, again);
-        }
         if (again || !batch.doubtful || !isRefusal(error)) throw error;
         // Route 53 rejected this batch only. The same records for all regions are better than none, or outdated ones.
         alikeUntilMs = clock.monotonicMs() + withoutLatencyMs;
@@ -136,15 +119,6 @@ export function createDns({ identity: { cluster, address }, aws, record, log, cl
       }
     }
     return { verdict: 'changed', reason: batches.map(describeBatch).join(', '), desired, actual, changeIds };
-  }
-
-  async function retryWithoutDomain(facts: ReconcileFacts, again: boolean): Promise<DnsState> {
-    deniedUntilMs = clock.monotonicMs() + deniedMs;
-    return reconcileOnce(facts, again).catch((error: Error) => {
-      // The denial was not about this name.
-      if (isDenial(error)) deniedUntilMs = Number.NEGATIVE_INFINITY;
-      throw error;
-    });
   }
 
   /**

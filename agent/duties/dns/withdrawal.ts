@@ -112,7 +112,7 @@ function follow(withdrawal: Withdrawal, zone: HostedZone, nowMs: () => number) {
     return changes.length === 0 ? [] : [await zone.change(zoneId, changes, comment, { once: true })];
   }
 
-  /** Without GetChange, such as with the role of an older stack, the usual time has to do. */
+  /** If GetChange fails, the usual time has to do. */
   async function checkPropagation(change: Accepted): Promise<void> {
     let longestMs = longestPropagationMs;
     try {

@@ -1,7 +1,7 @@
 /**
  * Takes over the leadership after minutes in which the leader's agent has not noted its duties. This covers what
- * silentLeader.ts cannot see: an agent of an earlier release, one that gets no view of the cluster, and a member that
- * this cluster did not start, which has no agent.
+ * silentLeader.ts cannot see: an agent that gets no view of the cluster, and a member that this cluster did not start,
+ * which has no agent.
  */
 
 import type { LeadershipRecord } from '#model/record/record.ts';

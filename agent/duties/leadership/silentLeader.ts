@@ -115,8 +115,8 @@ export function createSilentLeaderWatch(context: AgentContext, sources: SilentLe
 
   async function isExcused({ presence, heardAtMs, leaderName }: Watch): Promise<boolean> {
     if (presence === null) return true;
-    const [duties, agentRelease] = await Promise.all([record.readDuties(), record.readAgentRelease()]);
-    return isSilenceExcused({ presence, silentForMs: nowMs() - heardAtMs, leaderName, duties, agentRelease });
+    const agentRelease = await record.readAgentRelease();
+    return isSilenceExcused({ presence, silentForMs: nowMs() - heardAtMs, leaderName, agentRelease });
   }
 
   async function tryTakeover(watch: Watch): Promise<boolean> {

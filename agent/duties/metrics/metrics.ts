@@ -118,8 +118,8 @@ export function createMetrics(context: AgentContext): Metrics {
     return {
       ...values,
       ...readVolumeValues(layout, database),
-      RecentEtcdCrashes: countForAlarm(described.recentCrashes?.etcd, clock.epochMs()),
-      RecentAgentCrashes: countForAlarm(described.recentCrashes?.agent, clock.epochMs()),
+      RecentEtcdCrashes: countForAlarm(described.recentCrashes.etcd, clock.epochMs()),
+      RecentAgentCrashes: countForAlarm(described.recentCrashes.agent, clock.epochMs()),
       MemoryUsed: Math.round(100 * (1 - freemem() / totalmem())),
     };
   }

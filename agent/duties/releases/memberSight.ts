@@ -1,5 +1,4 @@
 /** Passes what an agent sees of its member to the release that follows it, whose trial needs as much. */
-import { statSync } from 'node:fs';
 import { type Sight, seesAsMuch } from '#model/rules/agentTrial.ts';
 import { fallBackTo } from '../../host/errors.ts';
 import { logChanges } from '../../host/log.ts';
@@ -13,19 +12,9 @@ export interface MemberSight {
   isProven(): Promise<boolean>;
 }
 
-/** An agent notes the progress of a member that answers, and its health checks cause some every few seconds. */
-const progressWithinMs = 60_000;
-
-/**
- * @param running SHA-256 of this release
- * @param bundle its file while it is on trial
- */
-export function createMemberSight(
-  { identity, layout, etcd, log }: AgentBasics,
-  running: string,
-  bundle: string,
-): MemberSight {
-  const { handOver, progress } = markersOnRoot(layout.state);
+/** @param running SHA-256 of this release */
+export function createMemberSight({ identity, layout, etcd, log }: AgentBasics, running: string): MemberSight {
+  const { handOver } = markersOnRoot(layout.state);
   const logChange = logChanges(log);
   let isProven = false;
 
@@ -35,19 +24,12 @@ export function createMemberSight(
     return own.healthy ? 'healthy' : 'answers';
   }
 
-  /** Earlier releases hand nothing over, but they have noted the progress until they downloaded this one. */
-  function readPreviousSight(): Sight {
-    const note = handOver.read();
-    if (note?.sha256 === running) return note.sight;
-    const [noted, downloaded] = [progress.path, bundle].map((path) => statSync(path, { throwIfNoEntry: false }));
-    return noted && downloaded && downloaded.mtimeMs - noted.mtimeMs < progressWithinMs ? 'answers' : 'none';
-  }
-
   return {
     handOver: async (sha256) => handOver.write({ sha256, sight: await readSight() }),
     async isProven() {
       if (isProven) return true;
-      const previous = readPreviousSight();
+      const note = handOver.read();
+      const previous = note?.sha256 === running ? note.sight : 'none';
       const sight = await readSight();
       isProven = seesAsMuch(sight, previous);
       if (!isProven)

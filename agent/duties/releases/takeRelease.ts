@@ -6,12 +6,10 @@ import { hash } from 'node:crypto';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type AgentReleaseRecord, decideReleaseStep, provesItselfWithinMs } from '#model/record/agentRelease.ts';
-import { listBlockingSettings, listLackedFlags, type NeededFlag } from '#model/rules/agentTrial.ts';
 import { saveVerified } from '../../host/checksums.ts';
 import { describeError } from '../../host/errors.ts';
 import { makeFolder, removeDurably, renameDurably, sync } from '../../host/files.ts';
 import type { Log } from '../../host/log.ts';
-import { markersOnRoot } from '../../host/markers.ts';
 import { bucketKeys } from '../../protocol.ts';
 import type { AgentBasics } from '../ground/basics.ts';
 import { readInterventionPauseReason } from '../ground/view/operationLock.ts';
@@ -89,15 +87,13 @@ export function createReleaseTaking(
 ): (isLeaving: boolean) => Promise<void> {
   const { identity, layout, volume, record, download, reports, log, clock } = basics;
   const folder = layout.agentReleases;
-  const sight = createMemberSight(basics, running, join(folder, 'next.cjs'));
+  const sight = createMemberSight(basics, running);
   const { instanceId } = identity;
   const failed = join(folder, 'failed.cjs');
   // The launcher gives up a release before it starts this process.
   let givenUp = existsSync(failed) ? hash('sha256', readFileSync(failed)) : null;
   let isFinished = false;
   let worksSinceMs: number | null = null;
-  /** Of the last download, so that a release that has to wait is not downloaded in each round. */
-  let fetched: { readonly sha256: string; readonly lacks: readonly NeededFlag[] } | null = null;
 
   async function fetchRelease(sha256: string): Promise<string> {
     const bundle = await download(bucketKeys.agent(sha256), downloadTimeoutMs);
@@ -107,22 +103,7 @@ export function createReleaseTaking(
     const part = join(folder, 'next.cjs.part');
     await saveVerified(bundle, part, sha256);
     sync(part);
-    fetched = { sha256, lacks: listLackedFlags(readFileSync(part)) };
     return part;
-  }
-
-  /** Returns whether a downloaded release could not see etcd as it runs now, and reports that. */
-  function reportsLackedSetting(sha256: string): boolean {
-    if (fetched?.sha256 !== sha256) return false;
-    const settings = listBlockingSettings(
-      fetched.lacks,
-      markersOnRoot(layout.state).startedWith.read()?.arguments ?? [],
-    );
-    if (settings.length > 0)
-      report(
-        `${nameRelease(sha256)} lacks the setting ${settings.join(', ')}, with which etcd runs on ${instanceId}, so this agent stays. If that lasts, deploy the running release without the setting first`,
-      );
-    return settings.length > 0;
   }
 
   function start(part: string, sha256: string): void {
@@ -171,7 +152,6 @@ export function createReleaseTaking(
   }
 
   async function take(wanted: string, before: AgentReleaseRecord | null): Promise<void> {
-    if (reportsLackedSetting(wanted)) return;
     // Before its turn begins: an expired turn means that the release failed.
     const part = await fetchRelease(wanted).catch((error: Error) => {
       report(
@@ -179,7 +159,6 @@ export function createReleaseTaking(
       );
       throw error;
     });
-    if (reportsLackedSetting(wanted)) return;
     await sight.handOver(wanted);
     const taken = { sha256: wanted, working: running, taker: instanceId, takenAtMs: clock.awsMs() };
     if (await record.replaceAgentRelease(before, taken)) start(part, wanted);

@@ -51,7 +51,7 @@ export type DnsDecision = {
 export function decideDnsChanges(facts: DnsFacts, zone: readonly RecordSet[]): DnsDecision {
   const domain = clusterDomain(facts.cluster, facts.zoneName);
   const discovery = zone.filter(({ name }) => classifyName(name, domain) !== null);
-  const lasting = findLastingNames(zone, facts.cluster, domain).filter(({ name }) => !facts.skipped?.includes(name));
+  const lasting = findLastingNames(zone, facts.cluster, domain);
   const found = { actual: [...discovery, ...lasting.flatMap(({ own }) => own)], taken: describeTakenNames(lasting) };
   const ownership = decideOwnership(facts, discovery, domain);
   const reason = whyUnusable(facts) ?? (ownership.verdict === 'takeover' ? whyTakeoverWaits(facts) : null);

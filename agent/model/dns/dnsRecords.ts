@@ -72,8 +72,6 @@ export interface DnsFacts {
   readonly spreads?: boolean;
   /** An operation holds the lock and may change the transport: only the clients' records follow the members. */
   readonly paused?: boolean;
-  /** Lasting names that are neither read nor changed, canonical. */
-  readonly skipped?: readonly string[];
 }
 
 /** Priorities in SRV records. Clients try the lowest first, and the others if none of those answers (RFC 2782). */

@@ -45,7 +45,7 @@ export function listNameValues(facts: DnsFacts, zone: readonly RecordSet[], owns
     const { name } = set;
     const state = classifyName(name, domain) === 'client' ? 'ours' : lasting.find((one) => one.name === name)?.state;
     if (state === undefined) return [];
-    const isManaged = ownsDomain && state === 'ours' && !facts.skipped?.includes(name);
+    const isManaged = ownsDomain && state === 'ours';
     return listHosts(set).map((value) => {
       const member = facts.members.find((one) => one.address === value || `${one.name}.${domain}` === value);
       return { name, value, isManaged, instanceId: member?.name || undefined };

@@ -51,6 +51,9 @@ export const provesItselfWithinMs = 5 * 60_000;
 export const trialSeconds = 6 * 60;
 /** A release that exits soon after its start must not spread. */
 export const acceptedAfterSeconds = 2 * 60;
+/** The oldest release that this one is deployed over, and whose agents and executions work beside its own. */
+export const oldestUpdatable = '1.4';
+
 /** More than three trials: an agent that does not return in this time failed. */
 const releaseTurnMs = 20 * 60_000;
 

@@ -31,7 +31,7 @@ export interface OverdueWrite {
   readonly atMs: number;
 }
 
-/** Item `presence#INSTANCE`. Agents of earlier releases write none, and leave an existing one unchanged. */
+/** Item `presence#INSTANCE`. */
 export interface PresenceRecord extends SharedLoad {
   readonly cluster: string;
   readonly item: `presence#${string}`;
@@ -47,16 +47,16 @@ export interface PresenceRecord extends SharedLoad {
   };
   /** The services that have failed for this agent, and have not answered it since. S3 also for an unstored part. */
   readonly unreachable: readonly DutyService[];
-  /** Whether a part of the log that this agent uploads hangs or is rejected. Absent with agents of earlier releases. */
+  /** Whether a part of the log that this agent uploads hangs or is rejected. */
   readonly hasUnstoredPart?: boolean;
   /** How far the archive reaches. Only in the note of the leader's agent, and only if it knows. */
   readonly coverage?: Coverage;
   /**
    * The newest one that the agent has found as the leader's. It stays until the archive has it, because a cluster
-   * usually loses its leader before its last member. Absent with agents of earlier releases.
+   * usually loses its leader before its last member.
    */
   readonly overdueWrite?: OverdueWrite;
-  /** Of its member. Absent while that serves, and with agents of earlier releases. */
+  /** Of its member. Absent while that serves. */
   readonly diagnosis?: Diagnosis;
   /** To the nearest voter of its region. Measured only while its member's requests are slow. */
   readonly roundTripMs?: number;

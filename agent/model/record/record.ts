@@ -295,7 +295,7 @@ export interface DutiesRecord {
   readonly member: string;
   /** ISO 8601 */
   readonly at: string;
-  /** Absent: that agent is of an earlier release, which writes no item `presence#INSTANCE`. */
+  /** Only agents of 1.4 read it: without it, they wait minutes before a takeover. */
   readonly notesPresence?: true;
 }
 

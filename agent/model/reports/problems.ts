@@ -7,7 +7,7 @@ export interface Problem {
   /** What happened, to which resource, and what to do next. */
   readonly text: string;
   readonly heading: Heading;
-  /** Distinguishes problems with the same heading, where a program depends on that. Absent in agents of 1.0. */
+  /** Distinguishes problems with the same heading, where a program depends on that. */
   readonly code?: ReasonCode;
 }
 

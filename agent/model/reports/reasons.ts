@@ -33,7 +33,7 @@ export interface Reason {
 
 export interface Reasons {
   readonly reasons: readonly string[];
-  /** The code of each reason, in the same order. Absent in agents of 1.0: read both with `listHealthReasons`. */
+  /** The code of each reason, in the same order. */
   readonly codes?: readonly ReasonCode[];
 }
 
@@ -49,37 +49,12 @@ export function getReasonCode({ reasonCode }: Error & { readonly reasonCode?: Re
 /** Returns why a member is not healthy; none if it is healthy. */
 export function listHealthReasons({
   reasons = [],
-  codes,
+  codes = [],
 }: Partial<Reasons> & { readonly verdict: string }): readonly Reason[] {
-  return reasons.map((text, index) => ({ text, code: codes?.[index] ?? classifyOldText('health', text) }));
+  return reasons.map((text, index) => ({ text, code: codes[index] ?? 'other' }));
 }
 
 /** Returns the name of the alarm that a reason is about; null if it is about the member itself. */
 export function getAlarmName({ code }: Reason): string | null {
   return code.startsWith('alarm:') ? code.slice('alarm:'.length) : null;
-}
-
-/** The sentences of agents of 1.0, which send no codes. They are released, so do not adapt them. The first match counts. */
-const oldSentences = {
-  health: [
-    [/alarm NOSPACE/, 'alarm:NOSPACE'],
-    [/alarm CORRUPT/, 'alarm:CORRUPT'],
-    [/auth is on/, 'authRejected'],
-    [/a read and write at .*(certificate|handshake|SSL|TLS)/is, 'tlsFailed'],
-    [/a read and write at/, 'requestFailed'],
-    [/refuses TLS connections/, 'tlsRefused'],
-    [/sees no leader/, 'noLeader'],
-    [/does not list the members/, 'noMemberList'],
-  ],
-  waiting: [
-    [/holds the lock/, 'lockHeld'],
-    [/cannot be read|dynamodb/i, 'recordUnreachable'],
-  ],
-  problem: [[/its certificates ended at/, 'certificatesEnded']],
-} as const;
-
-/** Returns the code for a text of an agent of 1.0. */
-export function classifyOldText(kind: keyof typeof oldSentences, text: string): ReasonCode {
-  const sentences: readonly (readonly [RegExp, ReasonCode])[] = oldSentences[kind];
-  return sentences.find(([words]) => words.test(text))?.[1] ?? 'other';
 }

@@ -7,7 +7,7 @@
 
 import type { AgentReleaseRecord } from '../record/agentRelease.ts';
 import { type DutyService, dutyServices, type PresenceRecord, serviceTitles } from '../record/presence.ts';
-import type { DutiesRecord, LeadershipRecord } from '../record/record.ts';
+import type { LeadershipRecord } from '../record/record.ts';
 import type { Diagnosis } from './diagnosis.ts';
 import { takeoversUntilHourly } from './interventions.ts';
 import type { KnownMember } from './knownMembers.ts';
@@ -23,7 +23,7 @@ const silentAllowedMs = 8_000;
 const cutOffAllowedMs = 6_000;
 /** For the start of a new release of the agent, on a busy instance. */
 const updateAllowedMs = 30_000;
-/** For an agent that notes its duties only once a minute, or that runs but gets no view of the cluster. */
+/** For an agent that runs but gets no view of the cluster, and a member without an agent. */
 export const idleAllowedMs = 180_000;
 /** Lets the preferred successors go first. Their agents may have failed too. */
 export const secondChoiceDelayMs = 2_000;
@@ -70,8 +70,7 @@ export function whyTakeOver(facts: LeaderAgentFacts): string | null {
  * @param futileTakeovers how often this agent has taken over for the archive since the archive was last current
  */
 export function listTakeoverCauses(presence: PresenceRecord, futileTakeovers: number): readonly DutyService[] {
-  // An agent of an earlier release notes only that it lacks S3.
-  const { unreachable, hasUnstoredPart = true, coverage } = presence;
+  const { unreachable, hasUnstoredPart, coverage } = presence;
   const isArchiveCause = hasUnstoredPart && coverage?.next !== 'nothing' && futileTakeovers < mostFutileTakeovers;
   return unreachable.filter((service) => service !== 's3' || isArchiveCause);
 }
@@ -92,13 +91,11 @@ export function reachesMore(
 
 export interface SilenceFacts extends Pick<LeaderAgentFacts, 'presence' | 'silentForMs'> {
   readonly leaderName: string;
-  readonly duties: DutiesRecord | null;
   readonly agentRelease: AgentReleaseRecord | null;
 }
 
-/** Returns whether the leader's agent writes no note for a good reason: it is being updated, or is of an earlier release. */
-export function isSilenceExcused({ presence, silentForMs, leaderName, duties, agentRelease }: SilenceFacts): boolean {
-  if (duties?.member === leaderName && !duties.notesPresence && duties.at > presence.at) return true;
+/** Returns whether the leader's agent writes no note because it is being updated. */
+export function isSilenceExcused({ presence, silentForMs, leaderName, agentRelease }: SilenceFacts): boolean {
   if (agentRelease?.taker !== leaderName || silentForMs >= updateAllowedMs) return false;
   // The agent exits right after it has taken the release. A note from seconds later is one of the new release.
   return Date.parse(presence.at) < (agentRelease.takenAtMs ?? 0) + 1_000;

@@ -16,8 +16,7 @@ export interface PartsReference {
 }
 
 export interface AuthHead extends Omit<AuthRecord, 'noted'> {
-  /** Agents that know no parts drop unknown fields of the item, but keep those of `noted`. */
-  readonly noted: { readonly parts: PartsReference; readonly entries: readonly object[] };
+  readonly noted: { readonly parts: PartsReference };
 }
 
 /** Item `auth#<slot>#<index>`. */
@@ -32,21 +31,14 @@ export interface AuthPart {
 export type AuthPartName = `auth#${string}`;
 export type StoredAuth = AuthRecord | AuthHead;
 
-/** For the keys, the token, and the flags that the command `users` and earlier agents add. */
+/** For the keys, the token, and the flags that the command `users` adds. */
 const reservedBytes = 256;
-
-/**
- * An agent that knows no parts must not mistake the head for a note of few users, and undo the operator's changes. It
- * fails at this entry before it plans a change, and at the missing `unaccepted` before it judges. It reports that, and
- * still turns auth on and off (test/agent/duties/users/earlierAgent.long.test.ts).
- */
-const stopsEarlierAgents = { role: true };
 
 export function nameAuthPart(slot: number, index: number): AuthPartName {
   return `auth#${slot}#${index}`;
 }
 
-/** Returns whether a state is stored as one item, which agents of all releases read. */
+/** Returns whether a state is stored as one item. */
 export function fitsOneItem(state: AuthState): boolean {
   return measureStoredBytes(state) <= mostItemBytes - reservedBytes;
 }
@@ -58,7 +50,7 @@ export function isAuthHead(item: StoredAuth): item is AuthHead {
 export function buildAuthHead(state: AuthState, parts: PartsReference): Omit<AuthHead, 'cluster' | 'item' | 'token'> {
   // The other users have a mark in etcd, which tells who created them if the parts are dropped.
   const created = state.created.filter((user) => administrators.includes(user));
-  return { ...state, created, noted: { parts, entries: [...created.map((user) => ({ user })), stopsEarlierAgents] } };
+  return { ...state, created, noted: { parts } };
 }
 
 /**
@@ -74,6 +66,6 @@ export function joinAuthHead(head: AuthHead, lists: AuthLists | null): AuthRecor
       accepted: undefined,
       distrust: chooseStrongerDistrust(head.distrust, 'passwords'),
     };
-  // An agent that knows no parts adds the users that it creates to the head.
+  // In a stored head, an agent before 1.1 can have added users that the parts lack.
   return { ...head, created: [...new Set([...lists.created, ...head.created])], noted: lists.noted };
 }

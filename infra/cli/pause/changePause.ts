@@ -104,11 +104,10 @@ async function awaitConfirmation(
   for (const untilMs = performance.now() + confirmedWithinMs; ; await sleep(pollMs)) {
     const described = await describeAgent(instanceId, outputs).catch((error: Error) => error);
     if (described instanceof Error) return described.message;
-    const obeyed = described.interventions?.pauses;
+    const obeyed = described.interventions.pauses;
     const isConfirmed = ({ instanceId: scope, at, until }: ScopedPause) =>
-      obeyed?.find((one) => one.instanceId === scope)?.until === (until === at ? undefined : until);
+      obeyed.find((one) => one.instanceId === scope)?.until === (until === at ? undefined : until);
     if (own.every(isConfirmed)) return null;
-    if (obeyed === undefined) return `its agent ${described.agentVersion} is too old to obey a pause`;
     if (performance.now() >= untilMs)
       return `its agent has not read the change, and may not reach DynamoDB. ${adviceWithoutRecord}`;
   }

@@ -4,7 +4,7 @@
  */
 import type { Heading } from '#model/reports/headings.ts';
 import type { Problem } from '#model/reports/problems.ts';
-import { classifyOldText, listHealthReasons, type Reason, type ReasonCode } from '#model/reports/reasons.ts';
+import { listHealthReasons, type Reason, type ReasonCode } from '#model/reports/reasons.ts';
 import { volumeFaultHeading } from '#model/rules/volumeFault.ts';
 import type { Description } from '../../../agent/protocol.ts';
 import { describeFullDatabase } from './databases.ts';
@@ -180,7 +180,7 @@ export function faultsOfAll(agents: readonly Description[]): readonly Problem[] 
 /** If the leader's agent cannot read the record, it repairs nothing, and new instances wait. */
 function ofUnreadRecord({ housekeeping }: Description): Problem[] {
   if (housekeeping?.paused == null) return [];
-  const { paused, code = classifyOldText('waiting', paused) } = housekeeping;
+  const { paused, code } = housekeeping;
   if (code !== 'recordUnreachable') return [];
   return [
     { text: `the agents repair nothing while DynamoDB does not answer: ${paused}`, heading: 'record-unreachable' },

@@ -30,11 +30,9 @@ export function describeHalt(facts: StatusFacts): Halt {
   const { text: finding, heading } = describeHolder(facts);
   const ways = findWaysOut(facts);
   const advice = ways.length > 0 ? [formatWays(ways, canRedrive(facts))] : [];
-  const effects = [
-    `Meanwhile, ${describeHeldLock(facts.lock ?? {})}`,
-    describeLossUnderClosedLock(facts),
-    heading === 'upgrade-halted' ? warnOfRebalancing(facts) : null,
-  ].filter((sentence) => sentence !== null);
+  const effects = [`Meanwhile, ${describeHeldLock(facts.lock ?? {})}`, describeLossUnderClosedLock(facts)].filter(
+    (sentence) => sentence !== null,
+  );
   return {
     problem: { text: [finding, ...advice, ...effects].join('. '), heading },
     shortText: [finding, ...effects].join('. '),
@@ -81,14 +79,6 @@ function describeUpgrade(upgrade: UpgradeRecord, facts: StatusFacts): string {
   const failed = isTakeBack(holder) ? 'Maintenance has failed to take the patch back: ' : '';
   const why = alarmHalt ? `, because ${nameAlarms(alarmHalt.alarms)} fired` : '';
   return `${failed}${describeStop(upgrade, holder)}${describeStep(step)} and still holds the lock${why}`;
-}
-
-/** Returns a further sentence if AZRebalance runs, as after a halt in an earlier release. */
-function warnOfRebalancing({ upgrade, group }: StatusFacts): string | null {
-  const releases = new Set(group.instances.flatMap(({ agent }) => agent?.etcd.version ?? []));
-  const isSuspended = group.suspended.some(({ process }) => process === 'AZRebalance');
-  if (upgrade?.current === undefined || releases.size < 2 || isSuspended) return null;
-  return 'Decide soon: AZRebalance is not suspended, so a rebalancing can finish the hop';
 }
 
 function describeStop({ from, to, current }: UpgradeRecord, holder: string): string {

@@ -9,14 +9,14 @@ export function listPauses(
   agents: readonly Description[],
   recorded: readonly ScopedPause[] = [],
 ): readonly ScopedPause[] {
-  const all = [...recorded, ...agents.flatMap(({ interventions }) => interventions?.pauses ?? [])];
+  const all = [...recorded, ...agents.flatMap(({ interventions }) => interventions.pauses)];
   return all.filter(({ instanceId }, at) => all.findIndex((one) => one.instanceId === instanceId) === at);
 }
 
 /** Returns a sentence for each thing that a pause, or else a brake, has held back. */
 export function describeWithheld(agents: readonly Description[], by: 'pause' | 'brake'): readonly string[] {
   return agents.flatMap(({ instanceId, interventions }) =>
-    (interventions?.withheld ?? [])
+    interventions.withheld
       .filter(({ brakedUntil }) => (brakedUntil === undefined) === (by === 'pause'))
       .map(({ does, at, brakedUntil }) =>
         brakedUntil === undefined
@@ -27,7 +27,7 @@ export function describeWithheld(agents: readonly Description[], by: 'pause' | '
 }
 
 function describeWaits(agents: readonly Description[]): readonly string[] {
-  return agents.flatMap(({ instanceId, waits = [] }) =>
+  return agents.flatMap(({ instanceId, waits }) =>
     // `findOperationWait` reports the step.
     waits
       .filter(({ remedy }) => remedy !== stepRemedy)
@@ -37,24 +37,13 @@ function describeWaits(agents: readonly Description[]): readonly string[] {
   );
 }
 
-function describeOldAgents(agents: readonly Description[], pauses: readonly ScopedPause[]): readonly string[] {
-  const isPaused = (id: string) => pauses.some(({ instanceId }) => instanceId === null || instanceId === id);
-  return agents
-    .filter(({ instanceId, interventions }) => interventions === undefined && isPaused(instanceId))
-    .map(({ instanceId, agentVersion }) => `the agent ${agentVersion} of ${instanceId} is too old to obey the pause`);
-}
-
 const listAgents = ({ group }: StatusFacts): readonly Description[] =>
   group.instances.flatMap(({ agent }) => agent ?? []);
 
 export function warnOfInterventions(facts: StatusFacts): readonly Warning[] {
   const agents = listAgents(facts);
   const pauses = listPauses(agents, facts.pauses);
-  const ofPause = [
-    ...pauses.map(describePause),
-    ...describeOldAgents(agents, pauses),
-    ...describeWithheld(agents, 'pause'),
-  ];
+  const ofPause = [...pauses.map(describePause), ...describeWithheld(agents, 'pause')];
   return [
     ...ofPause.map((text) => ({ text, page: 'docs/runbook.md#paused' })),
     ...[...describeWithheld(agents, 'brake'), ...describeWaits(agents)].map((text) => ({
@@ -68,7 +57,7 @@ export function warnOfInterventions(facts: StatusFacts): readonly Warning[] {
 export function interventionLines(facts: StatusFacts): readonly string[] {
   const rows = listAgents(facts)
     .flatMap(({ instanceId, interventions }) =>
-      (interventions?.recent ?? []).map(({ at, does, why }) => [at, instanceId, why ? `${does}: ${why}` : does]),
+      interventions.recent.map(({ at, does, why }) => [at, instanceId, why ? `${does}: ${why}` : does]),
     )
     .sort(([a = ''], [b = '']) => b.localeCompare(a));
   return rows.length === 0 ? [] : ['Last restarts and moves by the agents', ...table(rows), ''];

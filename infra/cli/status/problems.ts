@@ -4,7 +4,7 @@ import { type DormantRecord, isDormant } from '#model/record/dormant.ts';
 import type { Heading } from '#model/reports/headings.ts';
 import { phaseText, verdictText } from '#model/reports/phase.ts';
 import type { Problem } from '#model/reports/problems.ts';
-import { classifyOldText, listHealthReasons } from '#model/reports/reasons.ts';
+import { listHealthReasons } from '#model/reports/reasons.ts';
 import { quorum } from '#model/rules/membership.ts';
 import type { Description } from '../../../agent/protocol.ts';
 import { findLinkProblems } from '../../../tasks/shared/decide/brokenLinks.ts';
@@ -55,7 +55,7 @@ export function problemsOf(facts: StatusFacts): readonly Problem[] {
   return [...withWayBack(problems, facts), ...findOpenAccess(facts, problems), ...ofClients(facts)];
 }
 
-function isEnded({ text, code = classifyOldText('problem', text) }: Problem): boolean {
+function isEnded({ code }: Problem): boolean {
   return code === 'certificatesEnded';
 }
 
@@ -258,7 +258,7 @@ function ofInstance({ instanceId, lifecycleState, agent }: InstanceFacts): Sympt
   const isStaying = isInService(lifecycleState) || (isOutsideGroup({ lifecycleState }) && !waitsToJoin(agent));
   // The group's number of instances covers starting and terminating ones.
   if (agent === null || (!isStaying && agent.phase !== 'leaving')) return [];
-  const { phase, reason, health, code = classifyOldText('waiting', reason) } = agent;
+  const { phase, reason, health, code = 'other' } = agent;
   const said = (heading: Heading) => [{ text: `${instanceId} is ${phaseText[phase]}: ${reason}`, heading, code }];
   if (phase === 'crashLooping') return said('member-crash-looping');
   if (phase === 'awaitingJoin' || phase === 'joining') return said('member-waiting-to-join');

@@ -232,7 +232,7 @@ function upgradeText(upgrade: UpgradeRecord): string {
   return `${begun}, ended ${endedAt}${isAbandoned ? `: abandoned with ${hops}` : ''}`;
 }
 
-/** This is no problem of the cluster, so the exit code stays. Agents of 1.0 do not report their user data. */
+/** This is no problem of the cluster, so the exit code stays. */
 function rotationLines(instances: readonly InstanceFacts[]): readonly string[] {
   const behind = instances
     .map(({ instanceId, agent }) => ({ instanceId, lacks: fixesAfter(agent?.userDataRevision ?? Infinity) }))

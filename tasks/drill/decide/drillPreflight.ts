@@ -43,7 +43,6 @@ export function drillProblems(facts: DrillFacts, failure: Failure): Problems {
   return {
     lasting: [
       ...lasting,
-      ...reports.flatMap(agentProblems),
       ...facts.groups.flatMap(suspendedProblems),
       ...facts.launches.flatMap((launch) => launchProblems(launch, failure)),
     ],
@@ -54,13 +53,6 @@ export function drillProblems(facts: DrillFacts, failure: Failure): Problems {
       ...(passing.length === 0 ? leaderProblems(reports) : []),
     ],
   };
-}
-
-function agentProblems({ instanceId, description }: MemberReport): readonly string[] {
-  if (description === null || description.knowsDrills) return [];
-  return [
-    `the agent of ${instanceId} is of an earlier release, which would repair nothing during a drill: wait until it is updated`,
-  ];
 }
 
 function suspendedProblems({ name, region, suspendedProcesses }: GroupState): readonly string[] {

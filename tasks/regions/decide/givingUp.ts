@@ -42,16 +42,11 @@ export interface GivingUpFacts extends ClusterFacts {
  */
 export function findGivingUpProblems(facts: GivingUpFacts, region: string): Problems {
   const reports = toReports(facts.surveys);
-  const outdated = reports.filter(({ description }) => description !== null && !description.knowsGivenUp);
   const hasQuorum = (countSpareVoters([...reports, ...facts.leaving]) ?? -1) >= 0;
   return {
     lasting: [
       ...lockProblems(facts).map((problem) => `${problem}: abandon that operation first, as status advises`),
       ...foreignProblems(reports),
-      ...outdated.map(
-        ({ instanceId }) =>
-          `the agent of ${instanceId} cannot give up a region: wait until it runs the deployed release`,
-      ),
     ],
     passing: [
       ...(hasQuorum ? [] : [`the healthy voters outside ${region} are no quorum`, ...healthProblems(reports)]),

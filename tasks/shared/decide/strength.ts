@@ -113,8 +113,8 @@ export function chooseCheckSeconds(
   nowMs: number,
 ): number {
   const { shortest, longest } = checkIntervalSeconds;
-  const waitedMinutes = beganAt === undefined ? 0 : (nowMs - Date.parse(beganAt)) / 60_000;
-  const pauseLeftSeconds = pausesUntil === undefined ? 0 : (Date.parse(pausesUntil) - nowMs) / 1_000;
+  const waitedMinutes = (nowMs - Date.parse(beganAt)) / 60_000;
+  const pauseLeftSeconds = (Date.parse(pausesUntil) - nowMs) / 1_000;
   const seconds = Math.min(Math.max(shortest, waitedMinutes), longest);
   return Math.ceil(pauseLeftSeconds > 0 ? Math.min(seconds, pauseLeftSeconds) : seconds);
 }

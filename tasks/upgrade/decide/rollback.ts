@@ -55,7 +55,6 @@ export function listMembersToRevive(hop: Releases, reports: readonly MemberRepor
   const { from, to } = hop;
   if (from === to || whyNoWayBack(to, from) !== null || whyNoRollback(hop, reports) !== null) return [];
   const crashing = reports.filter((report) => crashesOn(to, report));
-  if (!crashing.every(({ description }) => description?.knowsRevival)) return [];
   const running = reports.filter(({ description }) => description?.phase === 'running');
   // A member of the new minor that has no quorum can have missed a change of the cluster version.
   const isVersionKnown =

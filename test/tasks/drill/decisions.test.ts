@@ -16,7 +16,7 @@ const launch = { region: 'home', missingImage: null, lastFailure: null };
 
 /** @param ofLeader changes the description of i-3, which leads */
 function drillFacts(changes: Partial<DrillFacts> = {}, ofLeader: object = {}): DrillFacts {
-  const working = { knowsDrills: true, archiveBehindMs: 0, dns: { verdict: 'inSync' } };
+  const working = { archiveBehindMs: 0, dns: { verdict: 'inSync' } };
   const surveys = names.map((name): MemberSurvey => {
     const { description } = reportOf(name, names, { leader: 'i-3' });
     return surveyOf(
@@ -51,7 +51,7 @@ describe('the preflight', () => {
 
   test.each<[string, DrillFacts, RegExp]>([
     ['one member', drillFacts({ groups: [groupOf([instance('i-1')], { desiredCapacity: 1 })] }), /at least 3 members/],
-    ['an older agent', drillFacts({}, { knowsDrills: undefined }), /agent of i-3 is of an earlier release/],
+
     ['a foreign member', drillFacts({}, { foreignMembers: [{ id: 'f', name: 'old' }] }), /old is not an instance/],
     ['no backup', drillFacts({ backup: null }), /has no backup/],
     ['an archive that is late', drillFacts({}, { archiveBehindMs: 21_000 }), /archive lacks/],

@@ -211,7 +211,8 @@ test('a bake time continues while the group cannot be read', async () => {
 });
 
 describe('while an upgrade waits for a successor,', () => {
-  const checkStrength = () => run('checkStrength', { loss: {} }, { operation: 'upgrade' });
+  const checkStrength = () =>
+    run('checkStrength', { loss: { pausesUntil: '2020-01-01T00:00:00Z' } }, { operation: 'upgrade' });
 
   test('one firing alarm halts it', async () => {
     await gateWith({});

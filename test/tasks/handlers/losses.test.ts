@@ -113,7 +113,7 @@ test('the checks during the longest pause fit into the history after every allow
 test('the wait for a successor ends at its deadline, and names the loss', async () => {
   await given();
   setGroup(['i-1', 'i-2'], { desired: 3 });
-  const loss = { what: 'i-3 was lost', deadline: new Date(Date.now() + 60_000).toISOString() };
+  const loss = { ...waiting.loss, what: 'i-3 was lost', deadline: new Date(Date.now() + 60_000).toISOString() };
   expect(await run('checkStrength', { loss })).toMatchObject({ isFull: false });
   pass(61_000);
   await fails(run('checkStrength', { loss }), 'InstanceLost', 'i-3 was lost');
@@ -133,7 +133,10 @@ test.each<[Agent, number]>([
 
 const four = [...three, 'i-4'];
 const replacing = recordOf({ token: 3, current: { old: 'i-1', known: three, beganAt: 'then' } });
-const waiting = { loss: { what: 'i-0 was lost', deadline: '2999-01-01T00:00:00Z' } };
+const began = '2020-01-01T00:00:00Z';
+const waiting = {
+  loss: { what: 'i-0 was lost', beganAt: began, pausesUntil: began, deadline: '2999-01-01T00:00:00Z' },
+};
 
 test.each([
   ...['stopping', 'stopped', 'shutting-down', 'terminated'].map(

@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { plainHop } from '../../../tasks/upgrade/decide/hop.ts';
 import { commands } from '../../fakes/agents.ts';
-import { changes, executionThat, fails, given, held, refuse, run, setGroup, three } from './runTask.ts';
+import { changes, executionThat, fails, given, held, run, setGroup, three } from './runTask.ts';
 
 const step = executionThat(`maintenance-${'0'.repeat(36)}`).replace('Operation', 'RotateInstances');
 
@@ -55,13 +55,12 @@ export function redriveTests(): void {
     });
   });
 
-  test('a hop whose parent is of an earlier release works only while that is known to run', async () => {
+  test.each([
+    ['its own', { redrives: undefined }],
+    ['its parent’s', { parent: { execution: held.execution } }],
+  ])('a task changes nothing for an execution that does not send %s redrives', async (_, caller) => {
     await given();
-    const under = (status: string) => run('stopJoining', {}, { parent: { execution: executionThat(status) } });
-    await under('RUNNING');
-    await fails(under('ABORTED'), 'Redriven');
-    refuse('states', 'DescribeExecution');
-    await fails(under('RUNNING'), 'Refused');
+    await fails(run('stopJoining', {}, caller as object), 'Redriven', 'before 1.4');
     expect(changes).toEqual([]);
   });
 }

@@ -126,27 +126,6 @@ test.each([
   expect(await after(ms, { regions })).toMatchObject({ verdict: 'inSync', requests });
 });
 
-test('an agent without the permission for the domain maintains all other names, and tries again later', async () => {
-  const { after, world, route53 } = zone();
-  const domain = 'etcd.etcd.internal.';
-  const allowed = route53.getMockImplementation() ?? fail();
-  route53.mockImplementation(async (_service, _operation, input) => {
-    if (JSON.stringify(input).includes(`"Name":"${domain}"`)) throw new AwsCallError('AccessDenied', 'no');
-    return listing(world.sets);
-  });
-  const names = async (ms: number) => (await after(ms)).desired.map(({ name }) => name);
-  const first = await names(0);
-  expect(first).toEqual(expect.arrayContaining([`endpoint-1.${domain}`, `_etcd-client._tcp.${domain}`]));
-  expect(first).not.toContain(domain);
-  expect(await after(5_000)).toMatchObject({
-    verdict: 'inSync',
-    reason: expect.stringContaining('deploy all stacks'),
-    requests: 'GET',
-  });
-  route53.mockImplementation(allowed);
-  expect(await names(600_000)).toContain(domain);
-});
-
 test('rounds every 5 s read the zone every 10 s, also if a read takes a moment', async () => {
   const { after, world, route53 } = zone();
   await after(0);

@@ -73,7 +73,6 @@ test.each<[string, Parameters<typeof follower>[0], number]>([
   ['is silent', 'silent', 1],
   ['does not store a part', withUnstoredPart, 1],
   ['lacks Route 53', { unreachable: ['route53'], hasUnstoredPart: false }, 1],
-  ['is of an earlier release, and lacks S3', { unreachable: ['s3'] }, 1],
   ['waits for a backup', { hasUnstoredPart: false, coverage: behind }, 0],
   ['stores its parts, while other calls of S3 fail', { ...withUnstoredPart, hasUnstoredPart: false }, 0],
   ['does not store a part without writes', { ...withUnstoredPart, coverage: { ...behind, next: 'nothing' } }, 0],

@@ -207,7 +207,11 @@ test('an agent that has left publishes nothing', async () => {
 
 test('the lifetime of the certificates is reported in seconds, also if the disk is full', async () => {
   mkdirSync(join(layoutBelow(root).state, 'starts.json.new'), { recursive: true });
-  description = { ...description, member: null, tls: { endsAt: '1970-01-01T00:11:00Z', lifetimeSeconds: 240 } };
+  description = {
+    ...description,
+    member: null,
+    tls: { endsAt: '1970-01-01T00:11:00Z', lifetimeSeconds: 240, names: [] },
+  };
   await start().publish();
   expect(last()).toMatchObject({ CertificateLifeLeft: 60, CertificateLifeLeftPercent: 25, IsLeader: 0 });
 });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import type { Batch } from '#model/dns/dnsBatches.ts';
-import { type DnsDecision, decideDnsChanges, planRemoval } from '#model/dns/dnsChanges.ts';
+import { type DnsDecision, decideDnsChanges as decideAllChanges, planRemoval } from '#model/dns/dnsChanges.ts';
 import { canonicalName, isWithin, sortKey } from '#model/dns/dnsNames.ts';
 import {
   buildDesiredRecords,
@@ -39,8 +39,6 @@ const facts = (members: readonly DnsMember[], more: Partial<DnsFacts> = {}): Dns
   securePort: 2379,
   members,
   regions: ['eu-west-1'],
-  // See lastingRecords.test.ts.
-  skipped: lastingNames('etcd.etcd.internal.'),
   ...more,
 });
 const domain = 'etcd.etcd.internal.';
@@ -51,6 +49,9 @@ const record = (label: string, type: string, ...values: string[]): RecordSet => 
   values,
   routing: 'simple',
 });
+/** Others have the lasting names, so that the decision leaves those out: lastingRecords.test.ts has them. */
+const decideDnsChanges = (given: DnsFacts, zone: readonly RecordSet[]) =>
+  decideAllChanges(given, [...zone, ...lastingNames(domain).map((name) => ({ ...record('', 'A', '10.9.9.9'), name }))]);
 const [home, away] = ['eu-west-1', 'eu-central-1'] as const;
 const twoRegions = { regions: [home, away] };
 /** The record sets of a service by region. */

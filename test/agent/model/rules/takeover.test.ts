@@ -57,7 +57,6 @@ describe('the silence of the leader’s agent', () => {
         presence: noteOf(),
         silentForMs: 9_000,
         leaderName: 'i-a',
-        duties: null,
         agentRelease: null,
         ...facts,
       }),
@@ -75,13 +74,6 @@ describe('the silence of the leader’s agent', () => {
   test('is not excused by the update of another agent, or once the new release has run', () => {
     expect(excused({ agentRelease: { taker: 'i-b', takenAtMs: 101_000 } })).toBe(false);
     expect(excused({ agentRelease: { taker: 'i-a', takenAtMs: 90_000 } })).toBe(false);
-  });
-
-  test('is excused if it has gone back to a release that notes its duties once a minute', () => {
-    const duties = { member: 'i-a', at: iso(105) };
-    expect(excused({ duties, silentForMs: 100_000 })).toBe(true);
-    for (const other of [{ notesPresence: true }, { member: 'i-b' }, { at: iso(50) }])
-      expect(excused({ duties: { ...duties, ...other } })).toBe(false);
   });
 });
 

@@ -1,7 +1,7 @@
-/** The diagnosis depends on the codes of reasons. It depends on their words only for agents of 1.0. */
+/** The diagnosis depends on the codes of reasons. */
 
 import { describe, expect, test } from '@jest/globals';
-import { listHealthReasons, type ReasonCode } from '#model/reports/reasons.ts';
+import type { ReasonCode } from '#model/reports/reasons.ts';
 import type { Aws } from '../../../../agent/clients/aws/aws.ts';
 import type { Identity } from '../../../../agent/clients/aws/identity.ts';
 import { createRecord } from '../../../../agent/clients/aws/record.ts';
@@ -49,22 +49,6 @@ test.each<[string, Partial<Description>, readonly string[]]>([
 test('the page shows an alarm by its code', () => {
   const place = { instanceId: 'i-1', zone: 'a', address: '10.0.0.1', state: 'running' };
   expect(memberView(place, agent(1, ill('alarm:NOSPACE'))).alarms).toEqual(['NOSPACE']);
-});
-
-test.each<[string, ReasonCode]>([
-  ['the cluster refuses writes: it has the alarm NOSPACE', 'alarm:NOSPACE'],
-  [
-    'a read and write at i-1 failed: user name is empty (auth is on: the agents need a cluster with TLS)',
-    'authRejected',
-  ],
-  ['a read and write at i-1 failed: certificate has expired', 'tlsFailed'],
-  ['a read and write at i-1 failed: timed out', 'requestFailed'],
-  ['i-1 serves plain HTTP, but refuses TLS connections', 'tlsRefused'],
-  ['i-1 sees no leader', 'noLeader'],
-  ['i-1 does not list the members', 'noMemberList'],
-  ['i-1 does not list the member i-2', 'other'],
-])('an agent of 1.0 that reports "%s" means %s', (text, code) => {
-  expect(listHealthReasons({ verdict: 'converging', reasons: [text] })).toEqual([{ text, code }]);
 });
 
 test('a request that etcd rejects for a missing user has its code', () => {

@@ -19,7 +19,6 @@ function letCrash(count: number, changes: Partial<StatusFacts>): StatusFacts {
   const instances = [1, 2, 3].map((number) => {
     const running = {
       etcd: { ...agent(number).etcd, version: to },
-      knowsRevival: true,
       answersReads: count < 2,
     } as const;
     const crash = number > 3 - count && ({ phase: 'crashLooping', member: null, answersReads: false } as const);

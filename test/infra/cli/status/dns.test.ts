@@ -18,7 +18,7 @@ const desiredRecords = (given: DnsFacts) => decideDnsChanges(given, []).desired;
 const records = (...healthyOnes: number[]) =>
   desiredRecords({ ...facts, transport: 'plain', securePort: 2379, members: members(healthyOnes) });
 const { instances } = healthy.group;
-const unhealthy = { verdict: 'unhealthy', reasons: ['x'] } as const;
+const unhealthy = { verdict: 'unhealthy', reasons: ['x'], codes: ['other'] } as const;
 
 test('DNS is in sync', () => {
   const status = dnsStatus(facts, instances, records(1, 2, 3));

@@ -114,20 +114,6 @@ test.each<[string, Partial<UpgradeRecord>, boolean]>([
   expect(line?.includes('abandoned')).toBe(isAbandoned);
 });
 
-test.each([
-  [[], true],
-  [[{ process: 'AZRebalance' }], false],
-])('with the suspended processes %j, the status of a mixed hop warns of a rebalancing: %s', (suspended, warns) => {
-  const instances = ['3.5.31', '3.5.36', '3.5.36'].map((version, at) => ({
-    instanceId: `i-${at + 1}`,
-    lifecycleState: 'InService',
-    agent: { member, etcd: { version } },
-  }));
-  const facts = { lock: partly<LockRecord>(held), group: partly<GroupFacts>({ instances, suspended }) };
-  const text = textOf(partly<UpgradeRecord>({ ...firstHop, current: firstHop, done: [] }), facts);
-  expect(text.includes('AZRebalance is not suspended')).toBe(warns);
-});
-
 test.each<[Partial<UpgradeRecord>, string]>([
   [{ done: doneUpTo('3.5.31'), endedAt }, 'rolled back to 3.5.31,'],
   [{ done: [], current: { ...firstHop, back: true } }, 'rollback from 3.5.36 to 3.5.31,'],

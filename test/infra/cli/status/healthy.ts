@@ -1,4 +1,5 @@
 /** A healthy cluster of three, to be modified by tests. */
+import { listHealthReasons } from '#model/reports/reasons.ts';
 import type { Description } from '../../../../agent/protocol.ts';
 import type { InstanceFacts, StatusFacts } from '../../../../infra/cli/status/facts.ts';
 import { quietAgent } from '../../../agent/description.ts';
@@ -26,6 +27,7 @@ export function agent(number: number, more: Partial<Description> = {}): Descript
     housekeeping: number === 1 ? { at: '2026-01-01T00:00:00Z', paused: null, findings: [] } : null,
     dns: number === 1 ? { verdict: 'inSync', reason: '' } : null,
     answersReads: more.health === undefined || more.health.verdict === 'healthy',
+    seesNoLeader: listHealthReasons(more.health ?? quietAgent.health).some(({ code }) => code === 'noLeader'),
     ...more,
   };
 }

@@ -18,7 +18,7 @@ const kept = { lifecycleState: 'Terminating:Retained' };
 const all = (more: Partial<InstanceFacts>) => [1, 2, 3].map((number) => instance(number, more));
 const third = (more: Partial<InstanceFacts>) => [instance(1), instance(2), instance(3, more)];
 const successors = [4, 5, 6].map((number) => {
-  const health = { verdict: 'converging', reasons: [] } as const;
+  const health = { verdict: 'converging', reasons: [], codes: [] } as const;
   const waiting = agent(number, { phase: 'joining', member: null, health, etcd: { ...agent(1).etcd, pid: null } });
   return instance(number, { zone: 'eu-west-1a', agent: waiting });
 });

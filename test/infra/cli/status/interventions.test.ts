@@ -15,25 +15,23 @@ const quiet = {
   housekeeping: null,
   dns: null,
 };
-const obeying = partly<Description>({ ...quiet, instanceId: 'i-1', interventions: { pauses: [pause], withheld } });
-const old = partly<Description>({ ...quiet, instanceId: 'i-2', agentVersion: '1.0.0' });
+const obeying = partly<Description>({
+  ...quiet,
+  instanceId: 'i-1',
+  waits: [],
+  interventions: { pauses: [pause], withheld },
+});
 
 function warn(agents: readonly Description[], pauses: StatusFacts['pauses'] = []): readonly string[] {
   const instances = agents.map((agent) => ({ agent }));
   return warnOfInterventions(partly({ group: { instances }, pauses })).map(({ text }) => text);
 }
 
-test('status has who, why and until when, the agents that are too old, and what was withheld', () => {
-  expect(warn([obeying, old], [pause])).toEqual([
+test('status has who, why and until when, and what was withheld', () => {
+  expect(warn([obeying], [pause])).toEqual([
     'the cluster is paused until one by the operator: debugging',
-    expect.stringMatching(/i-2 is too old/),
     expect.stringMatching(/i-1 would restart a hung etcd/),
   ]);
-});
-
-test('an old agent is no warning unless a pause is meant for it', () => {
-  expect(warn([old])).toEqual([]);
-  expect(warn([old], [{ ...pause, instanceId: 'i-1' }])).toHaveLength(1);
 });
 
 test('the page shows the pause', () => {

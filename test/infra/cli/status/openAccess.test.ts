@@ -13,7 +13,9 @@ const settled = {
   hasSeparateHttpPort: false,
   deployedAgent: 'abc',
 };
-const startedAfter = (takenBack?: typeof current) => ({ tls: { endsAt: '2100', ...(takenBack && { takenBack }) } });
+const startedAfter = (takenBack?: typeof current) => ({
+  tls: { endsAt: '2100', names: [], ...(takenBack && { takenBack }) },
+});
 const running = (version: string) => ({ etcd: { ...agent(1).etcd, version } });
 
 /** @param ofThird how the third member differs */

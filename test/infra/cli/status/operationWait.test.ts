@@ -9,7 +9,7 @@ import { agent, healthy, instance } from './healthy.ts';
 
 const id = (number: number): string => instance(number).instanceId;
 const reporting = (number: number, more: Partial<Description>) => instance(number, { agent: agent(number, more) });
-const starting = { health: { verdict: 'converging', reasons: ['no leader'] } } as const;
+const starting = { health: { verdict: 'converging', reasons: ['no leader'], codes: ['noLeader'] } } as const;
 const hung = reporting(2, { ...starting, diagnosis: { condition: 'hung', cause: 'stopped' } });
 const waiting = reporting(3, { waits: [{ remedy: stepRemedy, reason: 'DynamoDB fails', forMs: 5_000 }] });
 const joining = reporting(4, { ...starting, phase: 'joining', reason: 'it catches up', member: null });

@@ -1,5 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import type { Problem } from '#model/reports/problems.ts';
+import type { ReasonCode } from '#model/reports/reasons.ts';
 import { findPermanentQuorumLoss } from '#model/rules/recovery.ts';
 import { notRenewedProblem } from '#model/security/certificates.ts';
 import type { Description } from '../../../../agent/protocol.ts';
@@ -74,7 +75,15 @@ function withInstance(number: number, more: Partial<InstanceFacts>): Partial<Sta
 function withAgent(number: number, more: Partial<Description>): Partial<StatusFacts> {
   return withInstance(number, { agent: agent(number, more) });
 }
-const unhealthy = (...reasons: string[]) => ({ health: { verdict: 'unhealthy', reasons } }) as const;
+/** @param coded the text of each reason, by its code */
+const unhealthy = (coded: Partial<Record<ReasonCode, string>>) =>
+  ({
+    health: {
+      verdict: 'unhealthy',
+      reasons: Object.values(coded) as string[],
+      codes: Object.keys(coded) as ReasonCode[],
+    },
+  }) as const;
 const member = agent(1).member as NonNullable<Description['member']>;
 const leaderless = { ...member, isLeader: false, leaderId: null };
 function withForeign(well: boolean): Partial<StatusFacts> {
@@ -84,15 +93,21 @@ function withForeign(well: boolean): Partial<StatusFacts> {
 function all(more: (number: number) => Partial<Description>): Partial<StatusFacts> {
   return group({ instances: [1, 2, 3].map((number) => instance(number, { agent: agent(number, more(number)) })) });
 }
-/** As an agent of 1.0 reports it, without a code. */
-const alarmReason = (alarm: string) => `the cluster refuses writes: it has the alarm ${alarm}`;
+const alarmReason = (alarm: string) => ({
+  [`alarm:${alarm}`]: `the cluster refuses writes: it has the alarm ${alarm}`,
+});
 const refused = alarmReason('NOSPACE');
 const refusingWrites = () => ({ ...unhealthy(refused), answersReads: true });
 const noSpace: Problem = {
   text: 'writes are refused: NOSPACE (bytes of the database and its quota: i-00000002 95 of 100); defragmenting i-00000002',
   heading: 'no-space',
 };
-const pausedAgent = { at: '', paused: 'the lock cannot be read: dynamodb: the request was throttled', findings: [] };
+const pausedAgent = {
+  at: '',
+  paused: 'the lock cannot be read: dynamodb: the request was throttled',
+  code: 'recordUnreachable',
+  findings: [],
+} as const;
 const gone = ['i-00000002', 'i-00000003'].map((name) => ({ name, state: null, gone: true, log: null }));
 const lostQuorum = findPermanentQuorumLoss(['i-00000001', 'i-00000002', 'i-00000003'], gone) as Problem;
 const endedProblem = (name: string) =>
@@ -105,7 +120,10 @@ const endedProblem = (name: string) =>
 const withoutLeader = (number: number) =>
   instance(number, {
     agent: agent(number, {
-      ...unhealthy('i-00000001 sees no leader', 'a read and write at i-00000001 failed: timed out'),
+      ...unhealthy({
+        noLeader: 'i-00000001 sees no leader',
+        requestFailed: 'a read and write at i-00000001 failed: timed out',
+      }),
       member: leaderless,
     }),
   });
@@ -127,7 +145,7 @@ const cases: readonly (readonly [string, Partial<StatusFacts>, Readonly<Record<s
   ['no bootstrap record', { bootstrap: null, dns: differs }, { 'bootstrap-failed': /not been created/ }],
   [
     'an unhealthy member',
-    withAgent(2, unhealthy('it is ill')),
+    withAgent(2, unhealthy({ other: 'it is ill' })),
     { 'quorum-at-risk': /2 of 3/, 'member-not-healthy': /i-00000002 is not healthy: it is ill/ },
   ],
   ['no space, as the members report it', all(refusingWrites), { 'no-space': /^writes are refused: NOSPACE/ }],
@@ -138,7 +156,9 @@ const cases: readonly (readonly [string, Partial<StatusFacts>, Readonly<Record<s
   ],
   [
     'no space, and a member that is down',
-    all((number) => (number === 3 ? unhealthy(refused, 'etcd on i-00000003 is not running') : refusingWrites())),
+    all((number) =>
+      number === 3 ? unhealthy({ ...refused, other: 'etcd on i-00000003 is not running' }) : refusingWrites(),
+    ),
     {
       'no-space': /^writes are refused/,
       'quorum-at-risk': /2 of 3/,
@@ -153,7 +173,9 @@ const cases: readonly (readonly [string, Partial<StatusFacts>, Readonly<Record<s
   [
     'auth enabled without a user for the agents',
     all((number) =>
-      unhealthy(`a read and write at i-0000000${number} failed: 400 user name is empty (auth is on, ...)`),
+      unhealthy({
+        authRejected: `a read and write at i-0000000${number} failed: 400 user name is empty (auth is on, ...)`,
+      }),
     ),
     { 'agents-without-etcd-user': /^the agents have no access: etcd authentication is enabled/ },
   ],
@@ -194,7 +216,7 @@ const cases: readonly (readonly [string, Partial<StatusFacts>, Readonly<Record<s
     'expired certificates on all members',
     {
       ...all((number) => ({
-        ...unhealthy(`a read and write at i-0000000${number} failed: certificate has expired`),
+        ...unhealthy({ tlsFailed: `a read and write at i-0000000${number} failed: certificate has expired` }),
         problems: [endedProblem(`i-0000000${number}`)],
       })),
       dns: dnsUnknown,
@@ -270,7 +292,10 @@ const cases: readonly (readonly [string, Partial<StatusFacts>, Readonly<Record<s
   ],
   [
     'a new member that waits for a running operation',
-    { ...withAgent(3, { phase: 'awaitingJoin', reason: `${holder} holds the lock (rotation)` }), lock: lock(1) },
+    {
+      ...withAgent(3, { phase: 'awaitingJoin', reason: `${holder} holds the lock (rotation)`, code: 'lockHeld' }),
+      lock: lock(1),
+    },
     {},
   ],
   [
@@ -280,12 +305,12 @@ const cases: readonly (readonly [string, Partial<StatusFacts>, Readonly<Record<s
   ],
   [
     'a crash loop',
-    withAgent(2, { phase: 'crashLooping', reason: 'etcd exits repeatedly', ...unhealthy('x') }),
+    withAgent(2, { phase: 'crashLooping', reason: 'etcd exits repeatedly', ...unhealthy({ other: 'x' }) }),
     { 'quorum-at-risk': /2 of 3/, 'member-crash-looping': /i-00000002 is crashing repeatedly/ },
   ],
   [
     'two of three lost',
-    group({ instances: [instance(1), instance(2, { agent: agent(2, unhealthy('x')) })] }),
+    group({ instances: [instance(1), instance(2, { agent: agent(2, unhealthy({ other: 'x' })) })] }),
     {
       'dead-member': /i-00000003/,
       'quorum-at-risk': /1 of 3 voters are healthy: the quorum is lost/,
@@ -293,7 +318,7 @@ const cases: readonly (readonly [string, Partial<StatusFacts>, Readonly<Record<s
       'instances-missing': /2 of 3 instances/,
     },
   ],
-  ['no leader', all(() => ({ member: leaderless })), { 'no-leader': /there is no leader/ }],
+  ['no leader', all(() => ({ member: leaderless, seesNoLeader: true })), { 'no-leader': /there is no leader/ }],
   ['two clusters', withAgent(3, { member: { ...member, clusterId: 'd' } }), { 'members-disagree': /c, d/ }],
   [
     'a member with another version',
@@ -404,7 +429,9 @@ describe('the status reports', () => {
 
 test('agents that restored data locks out are the first problem, with the address at which to add their user', () => {
   const late: Problem = { text: 'the archive is late', heading: 'archive-late' };
-  const rejected = unhealthy('a read and write at i-00000002 failed: permission denied (auth is on: ...)');
+  const rejected = unhealthy({
+    authRejected: 'a read and write at i-00000002 failed: permission denied (auth is on: ...)',
+  });
   const first = instance(2, { agent: agent(2, { ...rejected, transport: 'tls', member: null, problems: [late] }) });
   const starting = { ...dormant, claim: { instanceId: 'i-00000002' } } as StatusFacts['dormant'];
   expect(problemsOf({ ...healthy, ...group({ instances: [first, ...waiting] }), dormant: starting })).toEqual([
@@ -428,7 +455,7 @@ test('a failed restore test is a problem from its end until the next success, wh
 test('a failed data volume comes before the loss of the leader that it causes', () => {
   const instances = [1, 2, 3].map((number) => {
     const problems: Problem[] = [{ text: `i-0000000${number} has no usable data`, heading: 'data-volume-failed' }];
-    const health = { verdict: 'unhealthy', reasons: ['it sees no leader'] } as const;
+    const health = { verdict: 'unhealthy', reasons: ['it sees no leader'], codes: ['noLeader'] } as const;
     return instance(number, { agent: agent(number, { member: null, health, problems }) });
   });
   const headings = problemsOf({ ...healthy, group: { ...healthy.group, instances } }).map(({ heading }) => heading);

@@ -40,7 +40,10 @@ test('members without a leader do not show that the cluster is down, unless the 
 
 test('it names a leader in another region, and the certificate that expires first', () => {
   const [early, late] = ['2026-01-02T02:00:00.000Z', '2026-01-05T00:00:00.000Z'];
-  const status = judge(reporting(2, { tls: { endsAt: late } }), reporting(3, { tls: { endsAt: early } }));
+  const status = judge(
+    reporting(2, { tls: { endsAt: late, names: [] } }),
+    reporting(3, { tls: { endsAt: early, names: [] } }),
+  );
   expect(status.certificatesExpireAt).toBe(early);
   expect(status.text).toMatch(new RegExp(`${late}.*${early}.*${leader}, in another region.* 24 h`));
 });

@@ -78,7 +78,7 @@ test('the note has only members, at names that the agent may not change', () => 
   const note = (facts: DnsFacts, ...zone: RecordSet[]) =>
     Object.values(noteInstances(listNameValues(facts, zone, true), {}));
   expect(note(before, endpoint(1), marker)).toEqual([]);
-  expect(note({ ...before, skipped: [endpoint(1).name] }, endpoint(1), marker)).toEqual(['i-1']);
+  expect(note(before, endpoint(1))).toEqual(['i-1']);
   expect(note(before, endpoint(99))).toHaveLength(0);
   expect(note(partly({ ...before, members: [{ name: '', address: '10.0.0.1' }] }), endpoint(1))).toEqual([]);
 });

@@ -14,14 +14,14 @@ import { factsOf, silentSurvey, surveyOf } from '../../shared/decide/surveys.ts'
 
 const [from, to] = ['3.5.31', '3.5.36'];
 
-/** @param members a letter for each: o(ld), n(ew), c(rashes on the new patch), e(arlier agent, crashes) or s(ilent) */
+/** @param members a letter for each: o(ld), n(ew), c(rashes on the new patch) or s(ilent) */
 function survey(members: string, lists = [...members].map((_, index) => `i-${index + 1}`)): readonly MemberSurvey[] {
   const hasQuorum = members.replace(/[^on]/g, '').length > lists.length / 2;
   return [...members].map((state, index) => {
     if (state === 's') return silentSurvey(`i-${index + 1}`);
     const one = surveyOf(`i-${index + 1}`, { version: state === 'o' ? from : to, lists });
-    const crash = { phase: 'crashLooping', member: null, answersReads: false, knowsRevival: state === 'c' };
-    Object.assign(one.survey?.description ?? {}, 'ce'.includes(state) ? crash : { answersReads: hasQuorum });
+    const crash = { phase: 'crashLooping', member: null, answersReads: false };
+    Object.assign(one.survey?.description ?? {}, state === 'c' ? crash : { answersReads: hasQuorum });
     return one;
   });
 }
@@ -55,7 +55,6 @@ test.each<[string, string, string, object, number]>([
   ['after the lock was freed by hand', 'ccn', from, { ...unfinished, endedAt: undefined }, 2],
   ['after an interrupted return', 'cco', from, { done: [], current: { from: to, to: from } }, 2],
   ['without a quorum of the disks', 'css', from, {}, 0],
-  ['with an earlier agent', 'cen', from, {}, 0],
   ['to another patch', 'ccc', '3.5.30', {}, 0],
   ['to a known bad patch', 'ccc', '3.5.2', { from: '3.5.2' }, 0],
   ['to another minor', 'ccc', '3.4.45', { from: '3.4.45' }, 0],
