@@ -7,8 +7,7 @@ import { describeMissingEntries, type LogOnDisk } from '#model/data/progress.ts'
 import { isAt } from '#model/dns/addresses.ts';
 import { classifyExit } from '#model/process/exits.ts';
 import { isWiped } from '#model/rules/bootstrap.ts';
-import { joinWithNames, toMemberStates } from '#model/rules/knownMembers.ts';
-import { judgeSafety } from '#model/rules/membership.ts';
+import { whyChangeIsUnsafe } from '#model/rules/memberSafety.ts';
 import { failuresThatProve } from '#model/rules/replacement.ts';
 import { VolumeFault } from '../../host/dataVolume.ts';
 import { describeError, logIfProgrammingError } from '../../host/errors.ts';
@@ -126,8 +125,8 @@ export function createStartGuard(parts: GuardParts, host: HostChecks): StartGuar
   function whyUnsafeWithoutOwn(state: ClusterState): string | null {
     const own = findOwnMember(state);
     if (own === undefined) return notListed;
-    const { verdict, reasons } = judgeSafety(toMemberStates(state.members), { kind: 'remove', name: own.id });
-    return verdict === 'safe' ? null : joinWithNames(reasons, state.members);
+    const unsafe = whyChangeIsUnsafe(state.members, { kind: 'remove', id: own.id });
+    return unsafe;
   }
 
   /** Returns null if etcd may start with its data. */

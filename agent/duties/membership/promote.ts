@@ -1,6 +1,6 @@
 /** Promotes this member from learner to voter as soon as it has caught up with the leader, and its etcd runs well. */
-import { type KnownMember, toMemberStates } from '#model/rules/knownMembers.ts';
-import { judgeSafety } from '#model/rules/membership.ts';
+import type { KnownMember } from '#model/rules/knownMembers.ts';
+import { whyChangeIsUnsafe } from '#model/rules/memberSafety.ts';
 import { changeTimeoutMs, EtcdRefusal } from '../../clients/etcd/etcdMembership.ts';
 import type { AgentContext } from '../ground/context.ts';
 import type { Done } from '../ground/membershipTurns.ts';
@@ -64,8 +64,8 @@ async function promote(
     if (own === undefined) return unchanged(`the member ${memberId} is no longer listed`);
     if (!own.isLearner) return unchanged(null);
     const caughtUp = members.map((member) => (member.id === memberId ? { ...member, healthy: true } : member));
-    const { verdict, reasons } = judgeSafety(toMemberStates(caughtUp), { kind: 'promote', name: memberId });
-    if (verdict === 'unsafe') return unchanged(reasons.join('; '));
+    const unsafe = whyChangeIsUnsafe(caughtUp, { kind: 'promote', id: memberId });
+    if (unsafe !== null) return unchanged(unsafe);
     const through = choosePeerForChanges(view.state);
     if (through === undefined || view.state.leaderId === null) return unchanged('there is no leader');
     const unfitNow = await whyNotFit(voters(members));

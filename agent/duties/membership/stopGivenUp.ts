@@ -1,7 +1,9 @@
 /** Stops etcd in a region that an operator has given up, where it would answer stale reads. */
 
 import { listClientAddresses } from '#model/dns/addresses.ts';
-import { canPause } from '#model/rules/knownMembers.ts';
+import { findAgentFault } from '#model/record/presence.ts';
+import { canPause } from '#model/rules/memberSafety.ts';
+import { fallBackTo } from '../../host/errors.ts';
 import type { AgentContext } from '../ground/context.ts';
 import { whyRegionIsGivenUp } from '../ground/view/givenUp.ts';
 
@@ -22,13 +24,18 @@ export async function stopIfGivenUp(context: AgentContext): Promise<boolean> {
 }
 
 /** The member still votes if only the APIs of its region have failed, or if an earlier release has let it join again. */
-async function isNeededForQuorum({ identity, etcd }: AgentContext): Promise<boolean> {
+async function isNeededForQuorum({ identity, etcd, record, clock }: AgentContext): Promise<boolean> {
   const [own] = await etcd.peers([identity.address]);
   if (!own?.healthy) return false;
   const members = await Promise.all(
     own.list.members.map(async (member) => {
-      const answers = await etcd.peers(listClientAddresses(member));
-      return { ...member, healthy: answers.some(({ healthy }) => healthy) };
+      const [answers, note] = await Promise.all([
+        etcd.peers(listClientAddresses(member)),
+        record.readPresence(member.name).catch(fallBackTo(null)),
+      ]);
+      // The note has the member's links. The others can both serve through this member, and not reach each other.
+      const isCurrent = findAgentFault(note, clock.awsMs()) !== 'silent';
+      return { ...(isCurrent && note), ...member, healthy: answers.some(({ healthy }) => healthy) };
     }),
   );
   return !canPause(members.find(({ name }) => name === identity.instanceId)?.id ?? null, members);

@@ -3,8 +3,9 @@
  * etcd's own checks (`--initial-corrupt-check` and the periodic one) also stop members with correct data. Pure.
  */
 import { type ClusterSettings, resolveLaterSettings } from '../record/clusterSettings.ts';
-import { joinWithNames, type KnownMember, settleMs, toSoundMemberStates } from '../rules/knownMembers.ts';
-import { judgeSafety, quorum } from '../rules/membership.ts';
+import { type KnownMember, settleMs } from '../rules/knownMembers.ts';
+import { distrustDifferingData, whyChangeIsUnsafe } from '../rules/memberSafety.ts';
+import { quorum } from '../rules/membership.ts';
 import { compareVersions } from '../versions/versions.ts';
 import { mebibyte } from './volumeSpace.ts';
 
@@ -202,9 +203,8 @@ export function decideReplacement(facts: ReplacementFacts): ReplacementDecision 
   const { finding, members, leaderId, sinceChangeMs } = facts;
   const { memberId, times } = finding;
   if (times < confirmations) return wait(`${times} of ${confirmations} comparisons have found the difference`);
-  const { verdict, reasons } = judgeSafety(toSoundMemberStates(members), { kind: 'remove', name: memberId });
-  if (verdict === 'unsafe')
-    return wait(`without it, the healthy members are not a quorum: ${joinWithNames(reasons, members)}`);
+  const unsafe = whyChangeIsUnsafe(distrustDifferingData(members), { kind: 'remove', id: memberId });
+  if (unsafe !== null) return wait(`without it, the healthy members are not a quorum: ${unsafe}`);
   if (leaderId === memberId) return wait('it leads, and hands over first');
   return sinceChangeMs < settleMs ? wait('the last membership change has to settle') : { action: 'remove' };
 }

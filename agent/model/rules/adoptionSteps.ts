@@ -1,8 +1,8 @@
 /** Decides the steps of the agents while a cluster has old and new members. Pure. */
 
 import { compareVersions } from '../versions/versions.ts';
-import { isNewMember, joinWithNames, type KnownMember, nameMember, settleMs, toMemberStates } from './knownMembers.ts';
-import { judgeSafety } from './membership.ts';
+import { isNewMember, type KnownMember, nameMember, settleMs } from './knownMembers.ts';
+import { whyChangeIsUnsafe } from './memberSafety.ts';
 import { moveLeaderFrom } from './successors.ts';
 
 /** `old`: the members that this cluster did not start. */
@@ -54,9 +54,8 @@ export function decideRemoval(facts: MixedFacts, side: Side, needed: number): Re
 
 /** Returns why the member cannot be removed now; null if it can. */
 export function whyRemovalIsUnsafe({ members, sinceChangeMs }: MixedFacts, member: KnownMember): string | null {
-  const { verdict, reasons } = judgeSafety(toMemberStates(members), { kind: 'remove', name: member.id });
-  if (verdict === 'unsafe')
-    return `without ${nameMember(member)}, the quorum would be lost: ${joinWithNames(reasons, members)}`;
+  const unsafe = whyChangeIsUnsafe(members, { kind: 'remove', id: member.id });
+  if (unsafe !== null) return `without ${nameMember(member)}, the quorum would be lost: ${unsafe}`;
   return sinceChangeMs < settleMs ? 'the last membership change has to settle' : null;
 }
 

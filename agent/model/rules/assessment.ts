@@ -223,16 +223,20 @@ function listUnconnected(up: Voters, areConnected: AreConnected): readonly (read
 
 function countMargin(up: Voters, listed: number, areConnected: AreConnected): number {
   const spare = countVotes(up, areConnected) - quorum(listed);
-  if (spare <= 0 || listUnconnected(up, areConnected).length === 0) return spare;
-  // The loss of a voter that connects the others costs more than its vote.
-  const marginsAfterLoss = up.map((lost) =>
-    countMargin(
-      up.filter((one) => one !== lost),
-      listed,
-      areConnected,
-    ),
+  if (spare < 0 || listUnconnected(up, areConnected).length === 0) return spare;
+  // It matters which voters fail: one of them may connect the others.
+  const survivesAny = (losses: number): boolean =>
+    listCombinations(up, up.length - losses).every((left) => canElect(left, listed, areConnected));
+  let margin = 0;
+  while (survivesAny(margin + 1)) margin++;
+  return margin;
+}
+
+function listCombinations(voters: Voters, size: number): readonly Voters[] {
+  if (size === 0) return [[]];
+  return voters.flatMap((first, at) =>
+    listCombinations(voters.slice(at + 1), size - 1).map((rest) => [first, ...rest]),
   );
-  return Math.max(0, 1 + Math.min(...marginsAfterLoss));
 }
 
 function findObstacle(staying: Voters, listed: number, areConnected: AreConnected): Obstacle | null {

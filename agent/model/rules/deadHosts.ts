@@ -3,7 +3,8 @@
  * so its successor would wait for the whole lifecycle hook, and then for a shutdown that can take hours. Only the member
  * is removed: completing the hook would delete a disk that a second failure may still need. Pure.
  */
-import { canPause, type KnownMember } from './knownMembers.ts';
+import type { KnownMember } from './knownMembers.ts';
+import { canPause } from './memberSafety.ts';
 
 /** How long a terminating instance waits for its agent, unless that renews the lifecycle hook. It is then kept. */
 export const hookTimeoutMs = 900_000;

@@ -1,15 +1,7 @@
 /** Decides which dead member the leader's agent removes, at most one per round. Pure. */
 import { whyDead } from './deadHosts.ts';
-import {
-  isNewMember,
-  joinWithNames,
-  type KnownMember,
-  nameMember,
-  selectOwnMembers,
-  settleMs,
-  toMemberStates,
-} from './knownMembers.ts';
-import { judgeSafety } from './membership.ts';
+import { isNewMember, type KnownMember, nameMember, selectOwnMembers, settleMs } from './knownMembers.ts';
+import { whyChangeIsUnsafe } from './memberSafety.ts';
 
 export interface HousekeepingFacts {
   readonly members: readonly KnownMember[];
@@ -47,9 +39,9 @@ export function decideHousekeeping(facts: HousekeepingFacts): HousekeepingDecisi
   ];
   const [first] = dead;
   if (first === undefined) return { remove: null, findings };
-  const { verdict, reasons } = judgeSafety(toMemberStates(facts.members), { kind: 'remove', name: first.id });
-  if (verdict === 'unsafe') {
-    const text = `${nameMember(first)} cannot be removed: ${joinWithNames(reasons, facts.members)}`;
+  const unsafe = whyChangeIsUnsafe(facts.members, { kind: 'remove', id: first.id });
+  if (unsafe !== null) {
+    const text = `${nameMember(first)} cannot be removed: ${unsafe}`;
     return { remove: null, findings: [...findings, { kind: 'deadMember', text }] };
   }
   if (facts.sinceChangeMs < settleMs) return { remove: null, findings };

@@ -3,16 +3,8 @@
 import type { LockRecord } from '../record/record.ts';
 import { getMinorFacts } from '../versions/minors.ts';
 import { whyDead } from './deadHosts.ts';
-import {
-  isNewMember,
-  joinWithNames,
-  type KnownMember,
-  nameMember,
-  selectOwnMembers,
-  settleMs,
-  toMemberStates,
-} from './knownMembers.ts';
-import { judgeSafety } from './membership.ts';
+import { isNewMember, type KnownMember, nameMember, selectOwnMembers, settleMs } from './knownMembers.ts';
+import { whyChangeIsUnsafe } from './memberSafety.ts';
 import { countMembersIn } from './regions.ts';
 
 export interface JoinFacts {
@@ -112,8 +104,8 @@ function decideRemoval(facts: JoinFacts, member: KnownMember, why: string): Join
 }
 
 function whyRemovalIsUnsafe({ members, sinceChangeMs }: JoinFacts, id: string, learner: boolean): string | null {
-  const { verdict, reasons } = judgeSafety(toMemberStates(members), { kind: 'remove', name: id });
-  if (verdict === 'unsafe') return `the quorum would be lost: ${joinWithNames(reasons, members)}`;
+  const unsafe = whyChangeIsUnsafe(members, { kind: 'remove', id: id });
+  if (unsafe !== null) return `the quorum would be lost: ${unsafe}`;
   return learner || sinceChangeMs >= settleMs ? null : 'the last membership change has to settle';
 }
 
@@ -130,17 +122,16 @@ function decideAddition({ self, members, version, sinceChangeMs, restartedBy, le
     );
   const voters = members.filter(({ isLearner }) => !isLearner);
   const asLearner = getMinorFacts(version).learners && voters.length === members.length;
-  const { verdict, reasons } = judgeSafety(toMemberStates(voters), {
+  const unsafe = whyChangeIsUnsafe(voters, {
     kind: 'add',
-    name: self.name,
-    learner: asLearner,
+    id: self.name,
+    isLearner: asLearner,
   });
   // Without learners, a single voter can only grow to two voters that must both run (etcd allows it:
   // isReadyToAddMember). Its data is stored.
   const [only] = members;
   const regrows = members.length === 1 && only?.healthy === true && only.name === restartedBy;
-  if (verdict === 'unsafe' && !regrows)
-    return wait(`adding ${self.name} is not safe now: ${joinWithNames(reasons, members)}`);
+  if (unsafe !== null && !regrows) return wait(`adding ${self.name} is not safe now: ${unsafe}`);
   if (sinceChangeMs < settleMs) return wait('the last membership change has to settle');
   return { action: 'add', asLearner, reason: `added as a ${asLearner ? 'learner' : 'voter'}` };
 }

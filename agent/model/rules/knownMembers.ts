@@ -1,7 +1,7 @@
 /** The members of a running cluster: etcd's list, their health, and the state of their instances. */
 import type { AgentFault } from '../record/presence.ts';
 import type { Diagnosis } from './diagnosis.ts';
-import { type MemberState, quorum } from './membership.ts';
+import { quorum } from './membership.ts';
 import type { PeerReport } from './peerLinks.ts';
 
 /** Its report on its peers is from the current note of its agent, or from the reader's own probes. */
@@ -63,7 +63,7 @@ export function isNewMember({ name, isLearner }: KnownMember): boolean {
 }
 
 /** Returns a member's name for messages. */
-export function nameMember({ id, name, peerUrls }: KnownMember): string {
+export function nameMember({ id, name, peerUrls }: Pick<KnownMember, 'id' | 'name' | 'peerUrls'>): string {
   return name === '' ? `the member ${id} (${peerUrls.join(', ')}, not started yet)` : name;
 }
 
@@ -87,20 +87,6 @@ export function canPause(
   return voters.filter((voter) => voter.healthy && voter.id !== id).length >= quorum(voters.length);
 }
 
-/**
- * Returns the members for `judgeSafety`, which identifies them by name. Members that have not started have none, so the id
- * is used.
- */
-export function toMemberStates(members: readonly KnownMember[]): readonly MemberState[] {
+export function toMemberStates(members: readonly KnownMember[]) {
   return members.map(({ id, healthy, isLearner }) => ({ name: id, healthy, learner: isLearner }));
-}
-
-/** Same as `toMemberStates`, but members with differing data count as down: the cluster must not depend on them. */
-export function toSoundMemberStates(members: readonly KnownMember[]): readonly MemberState[] {
-  return toMemberStates(members.map((member) => (member.differs ? { ...member, healthy: false } : member)));
-}
-
-/** Replaces the ids in reasons of `judgeSafety` by names. */
-export function joinWithNames(reasons: readonly string[], members: readonly KnownMember[]): string {
-  return members.reduce((text, member) => text.replaceAll(member.id, nameMember(member)), reasons.join('; '));
 }

@@ -1,18 +1,16 @@
 /** Judges which losses a layout of voters survives, for the synthesis, the plans, Maintenance and `status`. Pure. */
-import { quorum } from './membership.ts';
+import { type Assessment, assess, isWorking, type Member } from './assessment.ts';
 
 /** A voter without a zone or a region is lost with none. */
 export interface PlacedVoter {
-  readonly zone?: string | undefined;
-  readonly region?: string | undefined;
-  /** A voter that is down raises the quorum, and does not help to reach it. */
-  readonly isDown?: boolean;
+  readonly zone?: string | null | undefined;
+  readonly region?: string | null | undefined;
 }
 
 /** A zone or a region whose loss takes the quorum. */
 export interface CriticalPlace {
   readonly name: string;
-  /** Number of its voters that are not down. */
+  /** Number of its working voters. */
   readonly voters: number;
 }
 
@@ -25,21 +23,27 @@ export interface Survival {
 }
 
 export function judgeLayout(voters: readonly PlacedVoter[]): Survival {
-  const working = voters.filter(({ isDown }) => !isDown);
-  const spareVoters = working.length - quorum(voters.length);
+  return judgePlaces(assessLayout(voters));
+}
+
+function assessLayout(voters: readonly PlacedVoter[]): Assessment {
+  const members = voters.map(({ zone, region }, at): Member => ({ id: `${at}`, zone, region, state: 'serving' }));
+  return assess({ members, lists: [members] });
+}
+
+export function judgePlaces({ voters, countMargin, survives }: Assessment): Survival {
+  const working = voters.filter(isWorking);
   const findCritical = (kind: 'zone' | 'region'): readonly CriticalPlace[] =>
     [...new Set(working.flatMap((voter) => voter[kind] ?? []))]
       .sort()
-      .map((name) => ({ name, voters: working.filter((voter) => voter[kind] === name).length }))
-      .filter((place) => place.voters > spareVoters);
-  return { spareVoters, criticalZones: findCritical('zone'), criticalRegions: findCritical('region') };
+      .filter((name) => survives((voter) => voter[kind] === name) !== 'yes')
+      .map((name) => ({ name, voters: working.filter((voter) => voter[kind] === name).length }));
+  return { spareVoters: countMargin(), criticalZones: findCritical('zone'), criticalRegions: findCritical('region') };
 }
 
 export interface RegionVoters {
   readonly region: string;
   readonly voters: number;
-  /** How many of the voters are down. Default: none. */
-  readonly down?: number;
 }
 
 export interface RegionLoss {
@@ -50,10 +54,10 @@ export interface RegionLoss {
 
 /** Returns for each region, in the order of the list, whether the cluster survives its loss. */
 export function judgeRegionLosses(regions: readonly RegionVoters[]): readonly RegionLoss[] {
-  const { spareVoters } = judgeLayout(
-    regions.flatMap(({ voters, down = 0 }) => Array.from({ length: voters }, (_, index) => ({ isDown: index < down }))),
+  const { survives } = assessLayout(
+    regions.flatMap(({ region, voters }) => Array.from({ length: voters }, () => ({ region }))),
   );
-  return regions.map(({ region, voters, down = 0 }) => ({ region, isSurvived: voters - down <= spareVoters }));
+  return regions.map(({ region }) => ({ region, isSurvived: survives((voter) => voter.region === region) === 'yes' }));
 }
 
 /** Returns the layout of a balanced Auto Scaling group, which is the best one with this number of zones. */

@@ -4,9 +4,10 @@
  */
 import { type DormantRecord, isCovered, isDormant, isUnchecked, type StoredData } from '../record/dormant.ts';
 import type { LogEnd } from '../record/logEnd.ts';
-import { nameMember, selectOwnMembers, settleMs, toSoundMemberStates } from './knownMembers.ts';
+import { nameMember, selectOwnMembers, settleMs } from './knownMembers.ts';
 import { decideLeave, type LeaveFacts } from './mayLeave.ts';
-import { judgeSafety, quorum } from './membership.ts';
+import { distrustDifferingData, whyChangeIsUnsafe } from './memberSafety.ts';
+import { quorum } from './membership.ts';
 import { type OtherMember, reachesFurther } from './recovery.ts';
 import { whyClientsNeedIt, whyNotStop } from './stopping.ts';
 
@@ -162,8 +163,7 @@ function whyStay({ members, memberId, wanted, leavers }: WithQuorum): string | n
 
 /** The leader's agent may be one of the silent ones, and its housekeeping does not remove the second of two voters. */
 function findAbandonedRemoval({ members, sinceChangeMs }: WithQuorum): LeaveStep | null {
-  const isSafe = (name: string) =>
-    judgeSafety(toSoundMemberStates(members), { kind: 'remove', name }).verdict === 'safe';
+  const isSafe = (id: string) => whyChangeIsUnsafe(distrustDifferingData(members), { kind: 'remove', id }) === null;
   const member = members.find(({ id, isAbandoned }) => isAbandoned && isSafe(id));
   if (member === undefined || sinceChangeMs < settleMs) return null;
   const reason = `no members are wanted, and the agent of ${nameMember(member)} is silent`;

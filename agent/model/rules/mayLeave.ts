@@ -5,16 +5,9 @@
 
 import { getMinorFacts } from '../versions/minors.ts';
 import { compareVersions } from '../versions/versions.ts';
-import {
-  joinWithNames,
-  type KnownMember,
-  nameMember,
-  selectOwnMembers,
-  settleMs,
-  toMemberStates,
-  toSoundMemberStates,
-} from './knownMembers.ts';
-import { judgeSafety, quorum } from './membership.ts';
+import { type KnownMember, nameMember, selectOwnMembers, settleMs } from './knownMembers.ts';
+import { canPause, distrustDifferingData, whyChangeIsUnsafe } from './memberSafety.ts';
+import { quorum } from './membership.ts';
 import { chooseSuccessors, moveLeaderFrom } from './successors.ts';
 
 export interface LeaveFacts {
@@ -65,14 +58,10 @@ function whyRemovalMustWait(
   { members, wanted, hasPlace, version, sinceChangeMs }: LeaveFacts,
   own: KnownMember,
 ): string | null {
-  const { verdict, reasons } = judgeSafety(toMemberStates(members), { kind: 'remove', name: own.id });
-  if (verdict === 'unsafe')
-    return `leaving would lose the quorum: ${joinWithNames(reasons, members)}${adviseOnForeignMembers(members)}`;
+  const unsafe = whyChangeIsUnsafe(members, { kind: 'remove', id: own.id });
+  if (unsafe !== null) return `leaving would lose the quorum: ${unsafe}${adviseOnForeignMembers(members)}`;
   const odd = members.filter(({ id, differs }) => id !== own.id && differs);
-  if (
-    odd.length > 0 &&
-    judgeSafety(toSoundMemberStates(members), { kind: 'remove', name: own.id }).verdict === 'unsafe'
-  )
+  if (odd.length > 0 && whyChangeIsUnsafe(distrustDifferingData(members), { kind: 'remove', id: own.id }) !== null)
     return `${odd.map(nameMember).join(', ')} must be replaced first: without ${nameMember(own)}, no majority would hold the right data`;
   const left = members.filter(({ id, isLearner }) => id !== own.id && !isLearner).length;
   // While no instance can join, such as under a halted operation, all members could leave one after the other. Without
@@ -99,9 +88,12 @@ function adviseOnForeignMembers(members: readonly KnownMember[]): string {
  */
 function chooseSuccessor({ members, version }: LeaveFacts, own: KnownMember): KnownMember | null {
   if (compareVersions(version, moveLeaderFrom) < 0) return null;
-  const voters = members.filter(({ isLearner }) => !isLearner);
-  const healthy = voters.filter(({ id, healthy: well }) => id !== own.id && well);
-  return healthy.length + 1 >= quorum(voters.length)
-    ? (chooseSuccessors('termination', { members, leaderId: own.id })[0] ?? null)
-    : null;
+  if (
+    !canPause(
+      null,
+      members.map((one) => (one === own ? { ...own, healthy: true } : one)),
+    )
+  )
+    return null;
+  return chooseSuccessors('termination', { members, leaderId: own.id })[0] ?? null;
 }

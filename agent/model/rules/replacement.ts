@@ -1,7 +1,7 @@
 /** Decides whether the data of a member whose etcd fails at each start may be replaced by that of the other members. */
 import type { ExitCause } from '../process/exits.ts';
-import { isNewMember, joinWithNames, type KnownMember, nameMember, settleMs, toMemberStates } from './knownMembers.ts';
-import { judgeSafety } from './membership.ts';
+import { isNewMember, type KnownMember, nameMember, settleMs } from './knownMembers.ts';
+import { whyChangeIsUnsafe } from './memberSafety.ts';
 
 export interface FailingMember {
   /** null: unknown. */
@@ -63,9 +63,8 @@ export function whyInstanceKeepsData(failing: FailingMember): string | null {
 
 /** Returns what prevents the replacement in the cluster; null: nothing. */
 export function whyClusterKeepsData(ownId: string, { members, sinceChangeMs }: ClusterAround): string | null {
-  const { verdict, reasons } = judgeSafety(toMemberStates(members), { kind: 'remove', name: ownId });
-  if (verdict === 'unsafe')
-    return `without this member, the healthy members are not a quorum (${joinWithNames(reasons, members)})`;
+  const unsafe = whyChangeIsUnsafe(members, { kind: 'remove', id: ownId });
+  if (unsafe !== null) return `without this member, the healthy members are not a quorum (${unsafe})`;
   const newMember = members.find((member) => member.id !== ownId && isNewMember(member));
   if (newMember !== undefined) return `${nameMember(newMember)} is joining, and one member is replaced at a time`;
   // In this time, a member whose data was set aside removes its old registration.

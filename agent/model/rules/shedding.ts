@@ -6,7 +6,8 @@ import { mebibyte } from '../data/volumeSpace.ts';
 import { usualPropagationMs } from '../dns/propagation.ts';
 import { type Diagnosis, type Findings, hungAfterMs, isCrawling } from './diagnosis.ts';
 import { longestBrakeMs } from './interventions.ts';
-import { canPause, type KnownMember } from './knownMembers.ts';
+import type { KnownMember } from './knownMembers.ts';
+import { canPause } from './memberSafety.ts';
 
 export type SheddingPurpose = 'cutOff' | 'hung' | 'stalledDisk' | 'slow';
 

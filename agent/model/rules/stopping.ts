@@ -6,9 +6,8 @@
 
 import { type Diagnosis, isSick } from './diagnosis.ts';
 import { leastDrillMembers } from './drill.ts';
-import { canPause, isNewMember, type KnownMember, nameMember, selectOwnMembers } from './knownMembers.ts';
-import { quorum } from './membership.ts';
-import { findBrokenLinks } from './peerLinks.ts';
+import { isNewMember, type KnownMember, nameMember, selectOwnMembers } from './knownMembers.ts';
+import { canPause, whyNotPause } from './memberSafety.ts';
 
 export interface StopFacts {
   /** Of the member that is to stop; null: unknown. */
@@ -123,23 +122,8 @@ function listOtherVoters({ members, ownId }: ListedFacts): readonly KnownMember[
   return members.filter(({ id, isLearner }) => id !== ownId && !isLearner);
 }
 
-function whyQuorumNeedsIt(facts: ListedFacts): string | null {
-  if (canPause(facts.ownId, facts.members)) return whyOthersAreCutOff(facts);
-  const voters = facts.members.filter(({ isLearner }) => !isLearner).length;
-  const healthy = listOtherVoters(facts).filter((voter) => voter.healthy).length;
-  return `${healthy} of ${voters} voters are healthy without it, and ${quorum(voters)} are needed`;
-}
-
-/** Voters in two regions can both serve through a leader in the third one, although they do not reach each other. */
-function whyOthersAreCutOff(facts: ListedFacts): string | null {
-  const serving = listOtherVoters(facts).filter(({ healthy }) => healthy);
-  const links = findBrokenLinks(serving.flatMap(({ region, ...voter }) => (region ? { ...voter, region } : [])));
-  const voters = facts.members.filter(({ isLearner }) => !isLearner).length;
-  const canLead = ({ id }: KnownMember): boolean =>
-    serving.length - links.filter((ends) => ends.some((end) => end.id === id)).length >= quorum(voters);
-  if (serving.some(canLead)) return null;
-  const pairs = links.map((ends) => ends.map(nameMember).join(' and '));
-  return `the quorum needs it, because there is no connection between ${pairs.join(', or between ')}`;
+function whyQuorumNeedsIt({ ownId, members }: ListedFacts): string | null {
+  return whyNotPause(ownId, members);
 }
 
 /** The only voter has no other way to restart than with an interruption. */

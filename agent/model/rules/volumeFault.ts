@@ -2,7 +2,8 @@
  * Decides whether an instance whose data volume has a fault is replaced. When EBS fails in a whole region, every member
  * has that fault, and their volumes may be the only copies. Pure.
  */
-import { canPause, type KnownMember } from './knownMembers.ts';
+import type { KnownMember } from './knownMembers.ts';
+import { canPause, distrustDifferingData } from './memberSafety.ts';
 import { type ClusterAround, whyClusterKeepsData } from './replacement.ts';
 
 export const volumeFaultHeading = 'data-volume-failed';
@@ -23,7 +24,7 @@ export interface VolumeFaultFacts extends ClusterAround {
 export function whyReplacementMustWait(facts: VolumeFaultFacts): string | null {
   const { own, members, leaving, suspended } = facts;
   if (own?.healthy) return 'its etcd still serves';
-  const sound = members.map((member) => (member.differs ? { ...member, healthy: false } : member));
+  const sound = distrustDifferingData(members);
   if (!canPause(own?.id ?? null, sound)) return 'the other members are not a healthy quorum without it';
   // A healthy member that leaves may be waiting for this one to go. The successor of another member is not awaited:
   // etcd adds no member while a voter is down (etcdserver: mayAddMember).

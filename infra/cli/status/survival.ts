@@ -1,20 +1,21 @@
 /** Reports which losses the cluster survives now, and warns if the settings intend more. Pure. */
+
+import { type Assessment, isUnseen, isWorking, type JudgedMember } from '#model/rules/assessment.ts';
 import {
   describeCriticalZone,
   judgeLayout,
-  type PlacedVoter,
+  judgePlaces,
   type RegionLoss,
   type Survival,
   spreadEvenly,
 } from '#model/rules/layout.ts';
-import { regionOfZone } from '#model/rules/regions.ts';
-import { type BrokenLink, listBrokenLinks } from '../../../tasks/shared/decide/brokenLinks.ts';
+import { assessCluster } from '../../../tasks/shared/decide/clusterPicture.ts';
 import { countText } from '../shared/text.ts';
 import type { StatusFacts, Warning } from './facts.ts';
-import { hostActionsPage, listCurrentMembers } from './hosts.ts';
+import { hostActionsPage } from './hosts.ts';
 import { operating } from './problems.ts';
 
-/** The field `survives` of `status --json`. A voter whose agent does not answer counts as lost. */
+/** The field `survives` of `status --json`. A voter whose agent does not answer counts if another member reaches it. */
 export interface SurvivedLosses {
   readonly members: number;
   /** Null if that depends on foreign members, whose zones are unknown. */
@@ -25,66 +26,33 @@ export interface SurvivedLosses {
   readonly regions?: readonly RegionLoss[];
 }
 
-type NamedVoter = PlacedVoter & { readonly name: string };
-
-/** Returns none if no agent has shown a quorum. */
-function listVoters({ group: { instances } }: StatusFacts): readonly NamedVoter[] {
-  const foreign = instances.flatMap(({ agent }) => agent?.foreignMembers ?? []);
-  return (listCurrentMembers(instances) ?? [])
-    .filter(({ isLearner }) => !isLearner)
-    .map(({ id, name }): NamedVoter => {
-      const instance = instances.find(({ instanceId }) => instanceId === name);
-      if (instance === undefined) return { name, isDown: !foreign.some((one) => one.id === id && one.healthy) };
-      const { zone, agent } = instance;
-      return { name, zone, region: regionOfZone(zone) ?? undefined, isDown: !agent?.answersReads };
-    });
-}
-
-/** Returns null if the answers show no quorum. */
-function judgeVoters(facts: StatusFacts): (Survival & { voters: readonly NamedVoter[] }) | null {
-  const voters = listVoters(facts);
-  const survival = judgeLayout(voters);
-  return survival.spareVoters < 0 ? null : { ...survival, voters };
-}
-
-/** Counts one end of each broken link as down: the end in the region with fewer working voters. */
-function withBrokenLinks(voters: readonly NamedVoter[], links: readonly BrokenLink[]): readonly NamedVoter[] {
-  const countWorking = (region: string): number => voters.filter((one) => one.region === region && !one.isDown).length;
-  const cutOff = links.map(([one, other]) => (countWorking(one.region) < countWorking(other.region) ? one : other));
-  return voters.map((one) =>
-    cutOff.some(({ instanceId }) => instanceId === one.name) ? { ...one, isDown: true } : one,
-  );
-}
-
-/** A broken link makes no difference once one of its ends is lost. */
-function survivesRegion(region: string, voters: readonly NamedVoter[], links: readonly BrokenLink[]): boolean {
-  const remaining = links.filter((ends) => ends.every((end) => end.region !== region));
-  const { spareVoters, criticalRegions } = judgeLayout(withBrokenLinks(voters, remaining));
-  return spareVoters >= 0 && criticalRegions.every(({ name }) => name !== region);
+/** Returns null unless the cluster is seen to serve. */
+function judgeVoters(facts: StatusFacts): (Survival & Assessment) | null {
+  const assessment = assessCluster(facts);
+  const survival = judgePlaces(assessment);
+  return survival.spareVoters < 0 ? null : { ...assessment, ...survival };
 }
 
 /** Returns the loss of each region in the settings, the home region first. Three are also judged if one is silent or given up. */
-function judgeRegions(facts: StatusFacts, voters: readonly NamedVoter[]): readonly RegionLoss[] {
+function judgeRegions(facts: StatusFacts, { survives }: Assessment): readonly RegionLoss[] {
   const { givenUp, intended = [] } = facts;
   const regions = givenUp?.[0]?.regions ?? facts.regions ?? [];
   const listed = regions !== 'unknown' && regions.length > 2 ? regions : intended;
-  const links = listBrokenLinks(facts.group.instances);
-  return listed.map(({ region }) => ({ region, isSurvived: survivesRegion(region, voters, links) }));
+  const mayBeIn = (region: string, voter: JudgedMember): boolean =>
+    voter.region == null ? isUnseen(voter) : voter.region === region;
+  return listed.map(({ region }) => ({ region, isSurvived: survives((voter) => mayBeIn(region, voter)) === 'yes' }));
 }
 
-/** Returns null if the answers show no quorum. */
+/** Returns null unless the cluster is seen to serve. */
 export function judgeSurvival(facts: StatusFacts): SurvivedLosses | null {
   const now = judgeVoters(facts);
   if (now === null) return null;
-  const hasUnknownZone = now.voters.some(({ zone, isDown }) => zone === undefined && !isDown);
-  const { spareVoters, criticalZones } = judgeLayout(
-    withBrokenLinks(now.voters, listBrokenLinks(facts.group.instances)),
-  );
-  const survivesKnownZones = criticalZones.length === 0;
-  const regions = judgeRegions(facts, now.voters);
+  const hasUnknownZone = now.voters.some((voter) => voter.zone == null && isWorking(voter));
+  const survivesKnownZones = now.criticalZones.length === 0;
+  const regions = judgeRegions(facts, now);
   const [, second, third] = regions;
   return {
-    members: Math.max(spareVoters, 0),
+    members: now.spareVoters,
     anyZone: survivesKnownZones && hasUnknownZone ? null : survivesKnownZones,
     ...(second && { secondRegion: second.isSurvived }),
     ...(third && { regions }),
@@ -135,15 +103,13 @@ export function warnOfLayout(facts: StatusFacts): readonly Warning[] {
     findings.push(`the desired capacity is even: ${desired} members tolerate no more failures than ${desired - 1}`);
   findings.push(...listUnbalancedUnderLock(facts, now.voters));
   if (findings.length === 0) return [];
-  return [
-    { text: `${findings.join('; ')}. ${adviseOnLayout(facts, now.voters, planned.length)}`, page: hostActionsPage },
-  ];
+  return [{ text: `${findings.join('; ')}. ${adviseOnLayout(facts, now, planned.length)}`, page: hostActionsPage }];
 }
 
 /** Returns a finding for each region in which Auto Scaling would move a member, if the lock did not forbid that. */
 function listUnbalancedUnderLock(
   { lock, intended = [] }: StatusFacts,
-  voters: readonly PlacedVoter[],
+  voters: readonly JudgedMember[],
 ): readonly string[] {
   if (lock?.holder === undefined) return [];
   return intended.flatMap(({ region, zones }) => {
@@ -156,12 +122,12 @@ function listUnbalancedUnderLock(
 }
 
 /** @param members number in the settings */
-function adviseOnLayout(facts: StatusFacts, voters: readonly PlacedVoter[], members: number): string {
+function adviseOnLayout(facts: StatusFacts, { voters, spareVoters }: Survival & Assessment, members: number): string {
   if (operating(facts)) return 'Check again after the running operation';
   const ofCapacity = adviseOnCapacity(facts);
   if (ofCapacity !== null) return ofCapacity;
-  if (voters.length !== members || voters.some(({ isDown }) => isDown))
-    return 'Stop no other member until all are healthy';
+  if (voters.length !== members || !voters.every(isWorking)) return 'Stop no other member until all are healthy';
+  if (spareVoters < judgeLayout(voters).spareVoters) return 'Stop no member until its links work';
   if (facts.lock?.holder !== undefined && facts.lock.rebalancingSuspendedIn !== undefined)
     return 'Do not resume AZRebalance: Auto Scaling balances the zones once you have ended the operation';
   return 'Auto Scaling balances the zones, unless AZRebalance is suspended or a zone lacks capacity';

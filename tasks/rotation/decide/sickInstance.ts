@@ -4,7 +4,7 @@
  * mayAddMember). Its agent checks the quorum again before it leaves. Pure.
  */
 import { isCrawling } from '#model/rules/diagnosis.ts';
-import { judgeSafety } from '#model/rules/membership.ts';
+import { whyChangeIsUnsafe } from '#model/rules/memberSafety.ts';
 import { healthProblems, type MemberReport } from '../../shared/decide/memberReports.ts';
 import type { CheckedRotation } from '../tasks.ts';
 
@@ -27,8 +27,14 @@ function mayLeaveFirst(named: MemberReport, reports: readonly MemberReport[]): b
   const { diagnosis } = named.description;
   // With these, it can pass its own check and fail that of the other agents.
   if (isHealthy(named) && !isCrawling(diagnosis) && diagnosis?.cause !== 'network') return false;
-  const members = reports.map((report) => ({ name: report.instanceId, healthy: isHealthy(report), learner: false }));
-  return judgeSafety(members, { kind: 'remove', name: named.instanceId }).verdict === 'safe';
+  const getId = ({ instanceId, description }: MemberReport): string => description?.member?.id ?? instanceId;
+  const members = reports.map((one) => ({
+    ...one.description,
+    id: getId(one),
+    healthy: isHealthy(one),
+    isLearner: false,
+  }));
+  return whyChangeIsUnsafe(members, { kind: 'remove', id: getId(named) }) === null;
 }
 
 function isHealthy(report: MemberReport): boolean {

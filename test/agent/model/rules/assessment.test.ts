@@ -148,6 +148,11 @@ function pictureOf(states: string, more: Partial<ClusterPicture> = {}): ClusterP
 const link = (from: string, to: string, raft: Link['raft']): Link => ({ from, to, raft, peerPort: 'unknown' });
 const isFirst = ({ id }: Member<unknown>): boolean => id === '0';
 
+test('five voters with two broken links survive the loss of any two', () => {
+  const links = ['01', '10', '34', '43'].map(([from = '', to = '']) => link(from, to, 'no'));
+  expect(assess(pictureOf('serving serving serving serving serving', { links })).countMargin()).toBe(2);
+});
+
 test('an unknown link blocks only a step that cannot be undone', () => {
   const assessment = assess(pictureOf('serving serving serving', { leaderId: '0' }));
   expect(assessment.findObstacle(isFirst)).toBeNull();

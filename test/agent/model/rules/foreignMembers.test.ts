@@ -3,8 +3,9 @@ import { describe, expect, test } from '@jest/globals';
 import { clusterValues } from '#model/reports/metrics.ts';
 import { decideHousekeeping, newMemberDeadlineMs } from '#model/rules/housekeeping.ts';
 import { decideJoin } from '#model/rules/joining.ts';
-import { canPause, type KnownMember, settleMs } from '#model/rules/knownMembers.ts';
+import { type KnownMember, settleMs } from '#model/rules/knownMembers.ts';
 import { decideLeave } from '#model/rules/mayLeave.ts';
+import { canPause } from '#model/rules/memberSafety.ts';
 import { countMembersIn, sumWantedOrCurrent } from '#model/rules/regions.ts';
 import { knownMember as member } from '../members.ts';
 

@@ -1,13 +1,14 @@
 import { expect, test } from '@jest/globals';
-import { judgeLayout, judgeRegionLosses, spreadEvenly } from '#model/rules/layout.ts';
+import { assess, type Member } from '#model/rules/assessment.ts';
+import { judgeLayout, judgePlaces, judgeRegionLosses, spreadEvenly } from '#model/rules/layout.ts';
 
 /** Each letter is a voter's zone, and a capital is a voter that is down. From x on, zones are in the second region. */
 function judge(letters: string) {
-  const voters = [...letters].map((letter) => {
+  const members = [...letters].map((letter, at): Member => {
     const zone = letter.toLowerCase();
-    return { zone, region: zone < 'x' ? 'home' : 'second', isDown: zone !== letter };
+    return { id: `${at}`, zone, region: zone < 'x' ? 'home' : 'second', state: zone === letter ? 'serving' : 'down' };
   });
-  const { spareVoters, criticalZones, criticalRegions } = judgeLayout(voters);
+  const { spareVoters, criticalZones, criticalRegions } = judgePlaces(assess({ members, lists: [members] }));
   return [spareVoters, [...criticalZones, ...criticalRegions].map(({ name }) => name).join(' ')];
 }
 
@@ -17,7 +18,7 @@ test.each([
   ['abc', 1, 'home'],
   ['aab', 1, 'a home'],
   ['abC', 0, 'a b home'],
-  ['aBC', -1, 'a home'],
+  ['ABC', -2, ''],
   ['aabc', 1, 'a home'],
   ['aabbc', 2, 'home'],
   ['aabBc', 1, 'a home'],
@@ -34,24 +35,35 @@ test.each([3, 5, 7])('%i balanced voters survive the loss of one of three zones,
 });
 
 test.each([
-  [[1, 1, 1], [], [true, true, true]],
-  [[2, 2, 1], [], [true, true, true]],
-  [[3, 2, 2], [], [true, true, true]],
-  [[3, 2, 1], [], [false, true, true]],
-  [[3, 1, 1], [], [false, true, true]],
-  [[3, 2, 0], [], [false, true, true]],
-  [[3, 3], [], [false, false]],
-  [
-    [2, 2, 1],
-    [0, 0, 1],
-    [false, false, true],
-  ],
   [
     [1, 1, 1],
-    [0, 1, 1],
-    [false, false, false],
+    [true, true, true],
   ],
-])('regions with %j voters, of which %j are down, can be lost: %j', (counts, down, survived) => {
-  const regions = counts.map((voters, at) => ({ region: `region ${at}`, voters, down: down[at] ?? 0 }));
+  [
+    [2, 2, 1],
+    [true, true, true],
+  ],
+  [
+    [3, 2, 2],
+    [true, true, true],
+  ],
+  [
+    [3, 2, 1],
+    [false, true, true],
+  ],
+  [
+    [3, 1, 1],
+    [false, true, true],
+  ],
+  [
+    [3, 2, 0],
+    [false, true, true],
+  ],
+  [
+    [3, 3],
+    [false, false],
+  ],
+])('regions with %j voters can be lost: %j', (counts, survived) => {
+  const regions = counts.map((voters, at) => ({ region: `region ${at}`, voters }));
   expect(judgeRegionLosses(regions).map(({ isSurvived }) => isSurvived)).toEqual(survived);
 });
