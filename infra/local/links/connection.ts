@@ -8,12 +8,7 @@
  */
 import type { Socket } from 'node:net';
 import { createLane, type Parcel } from './lane.ts';
-import type { Pace } from './rules.ts';
-
-export interface Paces {
-  readonly there: Pace;
-  readonly back: Pace;
-}
+import type { Paces } from './rules.ts';
 
 export interface ProxiedConnection {
   /** Applies at once, also to data in transit. */

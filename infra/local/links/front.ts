@@ -14,8 +14,8 @@ import {
   type ProxyConfiguration,
   proxiedPorts,
 } from './configuration.ts';
-import { type Paces, type ProxiedConnection, proxyConnection } from './connection.ts';
-import { isIdle, type Location, paceBetween, undisturbed } from './rules.ts';
+import { type ProxiedConnection, proxyConnection } from './connection.ts';
+import { isIdle, type Location, type Paces, pacesOfConnection, undisturbed } from './rules.ts';
 
 export interface Front {
   readonly instance: ProxiedInstance;
@@ -66,10 +66,9 @@ export async function openFront(options: FrontOptions): Promise<Front> {
     };
   }
 
-  function pacesFor({ location }: Client): Paces {
+  function pacesFor({ location, port }: Client): Paces {
     if (location === undefined) return { there: undisturbed, back: undisturbed };
-    const { links } = configuration();
-    return { there: paceBetween(links, location, here), back: paceBetween(links, here, location) };
+    return pacesOfConnection(configuration().links, location, here, port);
   }
 
   async function accept(socket: Socket, port: number, onRefused: () => void): Promise<void> {

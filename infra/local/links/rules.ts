@@ -1,5 +1,6 @@
 /** Delays between regions, and cuts between regions, zones, instances and AWS. Pure. */
 import { regionOfZone } from '#model/rules/regions.ts';
+import { proxiedPorts } from './configuration.ts';
 import { allOfAws, awsServices, isAws, leadsToAws, listAwayRegions, peers, world } from './places.ts';
 
 /** One direction between two places. */
@@ -13,6 +14,8 @@ export interface Link {
   readonly jitterMs: number;
   /** Blocks all traffic. */
   readonly cut: boolean;
+  /** Blocks only the connections that `from` opens to these ports of `to`, as a wrong rule of a firewall does. */
+  readonly closedPorts?: readonly number[];
 }
 
 /** What a link does to the traffic in one direction. */
@@ -32,14 +35,36 @@ export const undisturbed: Pace = { delayMs: 0, jitterMs: 0, cut: false };
  * is cut. An instance is never cut off from itself.
  */
 export function paceBetween(links: readonly Link[], from: Location, to: Location): Pace {
-  if (from.instance !== null && from.instance.instanceId === to.instance?.instanceId) return undisturbed;
+  if (isSameInstance(from, to)) return undisturbed;
   const between = from.region === to.region ? null : links.find((link) => isFrom(link, from.region, to.region));
-  const covering = links.filter((link) => isEnd(link.from, link.to, from) && isEnd(link.to, link.from, to));
+  const covering = links.filter((link) => leads(link, from, to));
   const sum = (field: 'delayMs' | 'jitterMs'): number =>
     (between?.[field] ?? 0) + Math.max(0, ...covering.filter(leadsToPeers).map((link) => link[field]));
   const leavesAwayRegion = listAwayRegions(links).some((away) => isInstanceIn(away, from) !== isInstanceIn(away, to));
   const cut = leavesAwayRegion || covering.some((link) => link.cut);
   return { delayMs: sum('delayMs'), jitterMs: sum('jitterMs'), cut };
+}
+
+/** Both directions of a connection: from its client to its server, and back. */
+export interface Paces {
+  readonly there: Pace;
+  readonly back: Pace;
+}
+
+/** Returns what the links do to a connection that a client opens to a port of a server. */
+export function pacesOfConnection(links: readonly Link[], client: Location, server: Location, port: number): Paces {
+  const closes = (link: Link) => link.closedPorts?.includes(port) && leads(link, client, server);
+  const isClosed = !isSameInstance(client, server) && links.some(closes);
+  const through = (pace: Pace): Pace => (isClosed ? { ...pace, cut: true } : pace);
+  return { there: through(paceBetween(links, client, server)), back: through(paceBetween(links, server, client)) };
+}
+
+function isSameInstance(one: Location, other: Location): boolean {
+  return one.instance !== null && one.instance.instanceId === other.instance?.instanceId;
+}
+
+function leads(link: Link, from: Location, to: Location): boolean {
+  return isEnd(link.from, link.to, from) && isEnd(link.to, link.from, to);
 }
 
 function isInstanceIn(region: string, location: Location): boolean {
@@ -76,6 +101,7 @@ export interface LinkChange {
   readonly delayMs?: number;
   readonly jitterMs?: number;
   readonly cut?: boolean;
+  readonly closedPorts?: readonly number[];
 }
 
 /** The places that a change may name. */
@@ -96,8 +122,8 @@ export interface Refusal {
 
 /** Returns why a change is invalid, or null. */
 export function refusalOf(change: LinkChange, known: KnownPlaces): Refusal | null {
-  const { from, to, delayMs, jitterMs, cut } = change;
-  const ofPlaces = refusalOfPlaces(change, known);
+  const { from, to, delayMs, jitterMs, cut, closedPorts } = change;
+  const ofPlaces = refusalOfPlaces(change, known) ?? refusalOfPorts(change, known);
   if (ofPlaces !== null) return ofPlaces;
   for (const [field, value] of Object.entries({ delayMs, jitterMs }) as [
     'delayMs' | 'jitterMs',
@@ -114,7 +140,7 @@ export function refusalOf(change: LinkChange, known: KnownPlaces): Refusal | nul
   }
   if (cut !== undefined && typeof cut !== 'boolean')
     return { field: 'cut', message: `is ${JSON.stringify(cut)}; allowed: true, false` };
-  if (delayMs === undefined && jitterMs === undefined && cut === undefined)
+  if (delayMs === undefined && jitterMs === undefined && cut === undefined && closedPorts === undefined)
     return { field: 'cut', message: 'is missing, as are delayMs and jitterMs; give at least one of them' };
   return null;
 }
@@ -134,6 +160,15 @@ function refusalOfPlaces(change: LinkChange, known: KnownPlaces): Refusal | null
       message: 'is only possible towards AWS, because this cluster runs without proxies; npm start has them on Linux',
     };
   return null;
+}
+
+function refusalOfPorts({ from, to, closedPorts }: LinkChange, { hasProxies }: KnownPlaces): Refusal | null {
+  if (closedPorts === undefined) return null;
+  const field = 'closedPorts';
+  if (!Array.isArray(closedPorts) || closedPorts.some((port) => !proxiedPorts.includes(port)))
+    return { field, message: `is ${JSON.stringify(closedPorts)}; allowed: a list of ${proxiedPorts.join(', ')}` };
+  if (hasProxies && to !== world && !leadsToAws({ from, to })) return null;
+  return { field, message: 'is only possible between instances behind proxies; npm start has them on Linux' };
 }
 
 function refusalOfOutage({ from, cut }: LinkChange, { regions, hasProxies }: KnownPlaces): Refusal | null {
@@ -174,18 +209,21 @@ export function linksOf(regions: readonly string[], set: readonly Link[]): reado
 }
 
 /** Returns the link after a change. */
-export function changed(set: readonly Link[], { from, to, delayMs, jitterMs, cut }: LinkChange): Link {
-  const before = set.find((link) => isFrom(link, from, to)) ?? { from, to, ...undisturbed };
+export function changed(set: readonly Link[], change: LinkChange): Link {
+  const { from, to, delayMs, jitterMs, cut } = change;
+  const before: Link = set.find((link) => isFrom(link, from, to)) ?? { from, to, ...undisturbed };
+  const closedPorts = change.closedPorts ?? before.closedPorts ?? [];
   return {
     from,
     to,
     delayMs: delayMs ?? before.delayMs,
     jitterMs: jitterMs ?? before.jitterMs,
     cut: cut ?? before.cut,
+    ...(closedPorts.length > 0 && { closedPorts }),
   };
 }
 
 /** Returns true if the link neither delays nor cuts traffic. */
-export function isIdle({ delayMs, jitterMs, cut }: Pace): boolean {
-  return delayMs === 0 && jitterMs === 0 && !cut;
+export function isIdle({ delayMs, jitterMs, cut, closedPorts }: Pace & Pick<Link, 'closedPorts'>): boolean {
+  return delayMs === 0 && jitterMs === 0 && !cut && closedPorts === undefined;
 }

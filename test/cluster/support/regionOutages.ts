@@ -1,4 +1,4 @@
-/** What can fail in a cluster of three regions. Each function returns the one that ends its outage. */
+/** What can fail in the regions of a cluster, as a whole or in part. Each function returns the one that ends its outage. */
 
 import type { Disturbance } from '../../../infra/local/aws/wire/disturbanceRules.ts';
 import type { TestCluster } from './cluster.ts';
@@ -36,9 +36,51 @@ const listBothWays = (one: string, other: string): readonly Ends[] => [
   [other, one],
 ];
 
-/** Cuts the peering of two regions. All APIs still answer. */
+/** Cuts the link between two places, such as the peering of two regions. All APIs still answer. */
 export function cutBetween(cluster: TestCluster, one: string, other: string): Promise<EndOutage> {
   return cut(cluster, listBothWays(one, other));
+}
+
+/** Drops the connections that one place opens to a port of another. Those in the other direction still work. */
+export async function closePort(
+  { localAws: { links } }: TestCluster,
+  from: string,
+  to: string,
+  port: number,
+): Promise<EndOutage> {
+  await links.set({ from, to, closedPorts: [port] });
+  return () => links.set({ from, to, closedPorts: [] });
+}
+
+/** Sets the round trip between two regions, or between a place and `peers`. */
+export async function slowDown(
+  { localAws: { links } }: TestCluster,
+  one: string,
+  other: string,
+  roundTripMs: number,
+): Promise<EndOutage> {
+  const before = listBothWays(one, other).map(([from, to]) => {
+    const { delayMs = 0 } = links.all().find((link) => link.from === from && link.to === to) ?? {};
+    return { from, to, delayMs };
+  });
+  for (const link of before) await links.set({ ...link, delayMs: roundTripMs / 2 });
+  return async () => {
+    for (const link of before) await links.set(link);
+  };
+}
+
+const serviceEffects = {
+  fail: { kind: 'drop' },
+  hang: { kind: 'delay', delayMs: 86_400_000 },
+  error: { kind: 'error' },
+  throttle: { kind: 'throttle' },
+} as const;
+
+export type ServiceFailure = keyof typeof serviceEffects;
+
+/** Lets every call to one service of a region fail. Its members and its other services still work. */
+export function failService(cluster: TestCluster, region: string, service: string, how: ServiceFailure): EndOutage {
+  return disturb(cluster, [{ service, region, ...serviceEffects[how] }]);
 }
 
 function cutFromHomeServices(cluster: TestCluster): Promise<EndOutage> {

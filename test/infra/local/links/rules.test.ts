@@ -7,6 +7,7 @@ import {
   type Location,
   linksOf,
   paceBetween,
+  pacesOfConnection,
   refusalOf,
   undisturbed,
 } from '../../../../infra/local/links/rules.ts';
@@ -21,6 +22,35 @@ const b = spot('eu-west-1b', 'i-b');
 const c = spot('eu-central-1a', 'i-c');
 const tool: Location = { region: ireland, instance: null };
 const link = (from: string, to: string, pace: Partial<Link> = {}): Link => ({ from, to, ...undisturbed, ...pace });
+
+describe('a closed port', () => {
+  const closed = link('peers', 'i-a', { closedPorts: [2380] });
+  const isCut = (client: Location, server: Location, port: number) =>
+    Object.values(pacesOfConnection([closed], client, server, port)).map(({ cut }) => cut);
+
+  test('blocks both directions of the connections to it', () => expect(isCut(b, a, 2380)).toEqual([true, true]));
+
+  test.each([
+    ['to another port', b, a, 2379],
+    ['that the instance opens', a, b, 2380],
+    ['of the instance to itself', a, a, 2380],
+  ])('leaves the connections %s', (_, client, server, port) =>
+    expect(isCut(client, server, port)).toEqual([false, false]),
+  );
+
+  test('stays closed when the link changes otherwise, and opens with an empty list', () => {
+    expect(changed([closed], { from: 'peers', to: 'i-a', delayMs: 5 }).closedPorts).toEqual([2380]);
+    expect(changed([closed], { from: 'peers', to: 'i-a', closedPorts: [] })).toEqual(link('peers', 'i-a'));
+  });
+
+  test.each([
+    ['a port without a proxy', { from: 'peers', to: 'i-a', closedPorts: [22] }, true],
+    ['a link to AWS', { from: 'i-a', to: 'aws', closedPorts: [2380] }, true],
+    ['a cluster without proxies', { from: 'peers', to: 'i-a', closedPorts: [2380] }, false],
+  ])('is refused for %s', (_, change, hasProxies) =>
+    expect(refusalOf(change, { regions: [ireland], instanceIds: ['i-a'], hasProxies })?.field).toBe('closedPorts'),
+  );
+});
 
 describe('the pace between two places', () => {
   const there = link(ireland, frankfurt, { delayMs: 40, jitterMs: 5 });
