@@ -1,11 +1,12 @@
 /** The links, clocks and disks of simulated instances. */
+import { peerPort } from '#model/dns/addresses.ts';
 import {
   hiddenAddress,
   locationOfInstance,
   proxiedPorts,
   type ToProxies,
 } from '../../infra/local/links/configuration.ts';
-import { type Link, type Location, paceBetween, undisturbed } from '../../infra/local/links/rules.ts';
+import { type Link, type Location, pacesOfConnection, undisturbed } from '../../infra/local/links/rules.ts';
 import type { Cluster } from './etcdCluster.ts';
 import type { Conditions, Program } from './node/machine.ts';
 import type { Weather } from './weather.ts';
@@ -19,31 +20,35 @@ export function createConditions(weather: Weather, clusters: readonly Cluster[])
   /** By address. */
   let locations = new Map<string, Location>();
 
-  function pace(from = '', to = '') {
+  /** A connection needs both directions, so it has their mean delay. */
+  function link(from: string, to: string, port: number) {
     const [near, far] = [locations.get(from), locations.get(to)];
     if (near === undefined || far === undefined) return undisturbed;
-    const there = paceBetween(links, near, far);
+    const { there, back } = pacesOfConnection(links, near, far, port);
+    return { delayMs: (there.delayMs + back.delayMs) / 2, cut: there.cut || back.cut };
+  }
+
+  function pace(from: string, to: string, port: number) {
+    const linked = link(from, to, port);
     const isDelayed = from !== to && [from, to].some((address) => weather.sickMembers.get(address) === 'delay');
-    // A connection needs both directions.
-    return {
-      ...there,
-      delayMs: there.delayMs + (isDelayed ? delayMs : 0),
-      cut: there.cut || paceBetween(links, far, near).cut,
-    };
+    return isDelayed && locations.has(from) && locations.has(to)
+      ? { ...linked, delayMs: linked.delayMs + delayMs }
+      : linked;
   }
 
   function configure({ configuration }: ToProxies): void {
     links = configuration.links;
     locations = new Map(configuration.instances.map((one) => [one.address, locationOfInstance(one)]));
     const addresses = [...locations.keys()];
-    const sideOf = (address: string) => addresses.findIndex((other) => !pace(address, other).cut);
+    const sideOf = (address: string) => addresses.findIndex((other) => !link(address, other, peerPort).cut);
     for (const { world } of clusters) world.etcd.settle();
     // Instances without links, such as those of an old cluster, are on side 0. That has to be the largest one.
     const [largest = []] = [...Map.groupBy(addresses, sideOf).values()].sort((a, b) => b.length - a.length);
     for (const address of addresses) weather.sides.set(address, largest.includes(address) ? 0 : sideOf(address) + 1);
     // One cut link between three regions makes no sides: the third region still reaches both others.
-    const linked = new Map(addresses.map((one) => [one, new Map(addresses.map((to) => [to, !pace(one, to).cut]))]));
-    weather.isLinked = (one, other) => linked.get(one)?.get(other);
+    const linksFrom = (from: string) => new Map(addresses.map((to) => [to, link(from, to, peerPort)]));
+    const peerLinks = new Map(addresses.map((from) => [from, linksFrom(from)]));
+    weather.peerLink = (from, to) => peerLinks.get(from)?.get(to);
     for (const { world } of clusters) world.etcd.settle();
   }
 
@@ -58,8 +63,9 @@ export function createConditions(weather: Weather, clusters: readonly Cluster[])
   const conditions: Conditions = {
     pace({ env }, place) {
       const [address = '', port] = place.split(':');
-      if (!weather.admits(env.ETCD_AGENT_STATUS_ADDRESS ?? '', address, Number(port))) return dropped;
-      return proxiedPorts.includes(Number(port)) ? pace(env.ETCD_AGENT_STATUS_ADDRESS, address) : undisturbed;
+      const from = env.ETCD_AGENT_STATUS_ADDRESS ?? '';
+      if (!weather.admits(from, address, Number(port))) return dropped;
+      return proxiedPorts.includes(Number(port)) ? pace(from, address, Number(port)) : undisturbed;
     },
     sicknessOf({ args }) {
       const url = args.find((one) => one.startsWith('--initial-advertise-peer-urls='))?.split('=')[1];

@@ -1,6 +1,7 @@
 /** The v3 API of the simulated etcd: keys, members and maintenance. Keys are the same for all members. */
 import { compareVersions } from '#model/versions/versions.ts';
 import type { EtcdDisk } from './etcdDisk.ts';
+import { createLeases } from './etcdLeases.ts';
 import { type EtcdRequests, Refused } from './etcdRequests.ts';
 import { downgradeRefusal } from './etcdUpgrades.ts';
 import { type V3Store, v3Requests } from './etcdV3Store.ts';
@@ -23,7 +24,9 @@ const since: Readonly<Record<string, string>> = {
   '/cluster/member/promote': '3.4.0',
 };
 
-export function createEtcdApi({ etcd }: EtcdWorld, requests: EtcdRequests, store: V3Store): EtcdApi {
+export function createEtcdApi(world: EtcdWorld, requests: EtcdRequests, store: V3Store): EtcdApi {
+  const { etcd } = world;
+  const leases = createLeases(world, requests);
   const { quorum, change } = requests;
 
   type Method = (disk: EtcdDisk, body: Body) => Promise<object>;
@@ -62,6 +65,12 @@ export function createEtcdApi({ etcd }: EtcdWorld, requests: EtcdRequests, store
     '/kv/deleterange': (disk, { key }) => write(disk, v3Requests.remove(key)),
     '/kv/txn': (disk, body) => write(disk, v3Requests.transaction(body)),
     '/kv/compaction': (disk, { revision }) => write(disk, v3Requests.compact(Number(revision))),
+    '/lease/grant': async ({ node }, { TTL }) => ({ ID: await leases.grant(node, Number(TTL)), TTL: String(TTL) }),
+    // The gateway wraps each message of a stream, and omits a zero.
+    '/lease/keepalive': async ({ node }, { ID }) => {
+      const seconds = await leases.renew(node, String(ID));
+      return { result: { ID, ...(seconds > 0 && { TTL: String(seconds) }) } };
+    },
     // Without `linearizable`, the list needs neither a disk nor a quorum (measured with 3.2 and 3.4 to 3.7).
     '/cluster/member/list': async (disk) => ({ members: membersOf(disk) }),
     '/cluster/member/add': async (disk, { peerURLs, isLearner }) => {

@@ -1,4 +1,4 @@
-/** The client port of a simulated etcd: what each release answers over HTTP. */
+/** The ports of a simulated etcd: what each release answers over HTTP. */
 import { createHash } from 'node:crypto';
 import type { EventEmitter } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -58,7 +58,7 @@ export function clientServer(
     const others = etcd.members().filter(({ id }) => id !== ownId);
     return others.map(({ id }) => {
       const peer = etcd.nodeOf(id);
-      const isActive = peer !== undefined && runs(peer) && etcd.sameSide(node.address, peer.address);
+      const isActive = peer !== undefined && runs(peer) && etcd.dials(node.address, peer.address);
       return `etcd_network_active_peers{Local="${ownId}",Remote="${id}"} ${Number(isActive)}\n`;
     });
   }
@@ -110,6 +110,13 @@ export function clientServer(
       response.writeHead(400).end(JSON.stringify({ error: message, message, code: 9 }));
     }
   });
+}
+
+/** The peer port answers also before the member has a quorum. Raft itself does not pass through it here. */
+export function peerServer({ requests }: Cluster, { version }: EtcdDisk): EventEmitter {
+  return httpServer(({ url }: IncomingMessage, response: ServerResponse) =>
+    url === '/version' ? response.end(versionBody(version, requests.clusterVersion)) : response.writeHead(404).end(),
+  );
 }
 
 function versionBody(version: string, clusterVersion: string | null): string {

@@ -2,9 +2,9 @@
  * A model of etcd for membership changes: voters, learners, a leader, and a quorum of members that are up, connected
  * and in sync. Changes need the quorum to commit, and reach each member's own list a little later.
  */
-import { peerPort } from '#model/dns/addresses.ts';
 import { quorum } from '#model/rules/membership.ts';
 import { checkCommit } from './commitChecks.ts';
+import { createPeerLinks, type PeerLinks } from './etcdLinks.ts';
 import { type EtcdNode, runs } from './etcdNode.ts';
 import { type Change, type ConfigMember, noticesSilence, refusal } from './etcdRules.ts';
 import type { Proposer } from './life.ts';
@@ -20,7 +20,7 @@ export interface Proposal {
   outcome: { readonly committed: boolean; readonly memberId: string } | undefined;
 }
 
-export interface EtcdModel {
+export interface EtcdModel extends Pick<PeerLinks, 'dials' | 'sameSide' | 'roundTripMs'> {
   readonly version: string;
   readonly nodes: EtcdNode[];
   /** Null until the cluster is formed. */
@@ -30,6 +30,8 @@ export interface EtcdModel {
   /** Ids of all members that have ever run. */
   readonly ran: Set<string>;
   readonly leader: EtcdNode | null;
+  /** When the leader was elected. */
+  ledSinceMs: number;
   /** How often the leadership was moved on request. */
   moves: number;
   /** When a member was last up, connected and in sync, by member id. */
@@ -39,7 +41,6 @@ export interface EtcdModel {
   members(): readonly ConfigMember[];
   nodeOf(memberId: string): EtcdNode | undefined;
   memberOf(node: EtcdNode): ConfigMember | undefined;
-  sameSide(a: string, b: string): boolean;
   /** Whether the node is up, connected to the leader and in sync with it. */
   inSync(node: EtcdNode): boolean;
   /**
@@ -72,12 +73,16 @@ export interface EtcdModelOptions {
   readonly isRestored?: boolean;
 }
 
+/** Twice etcd's usual election timeout. */
+const firstCampaignMs = 2_000;
+
 export function createEtcdModel(options: EtcdModelOptions): EtcdModel {
   const { timeline, random, watch, weather } = options;
   const history: (readonly ConfigMember[])[] = [];
   const nodes: EtcdNode[] = [];
   const lastWellMs = new Map<string, number>();
   const addedBy = new Map<string, string>();
+  const links = createPeerLinks(options, nodes, settle);
   let pending: Proposal | null = null;
   let leader: EtcdNode | null = null;
   let electing = false;
@@ -91,6 +96,7 @@ export function createEtcdModel(options: EtcdModelOptions): EtcdModel {
     },
     nodes,
     clusterId: null,
+    ledSinceMs: 0,
     moves: 0,
     history,
     ran: new Set(),
@@ -102,10 +108,9 @@ export function createEtcdModel(options: EtcdModelOptions): EtcdModel {
     members: () => history.at(-1) ?? [],
     nodeOf: (memberId) => nodes.find(({ data }) => data?.memberId === memberId),
     memberOf: ({ data }) => model.members().find(({ id }) => id === data?.memberId),
-    sameSide: (a, b) =>
-      (weather.isLinked(a, b) ?? (weather.sides.get(a) ?? 0) === (weather.sides.get(b) ?? 0)) &&
-      weather.admits(a, b, peerPort) &&
-      weather.admits(b, a, peerPort),
+    dials: links.dials,
+    sameSide: links.sameSide,
+    roundTripMs: links.roundTripMs,
     inSync: (node) => runs(node) && node.syncedAtMs <= timeline.nowMs && connectedToLeader(node),
     reportsLeader(node) {
       const hasBeenInSync = (node.data?.wholeUntilMs ?? -1) > node.startedAtMs;
@@ -171,7 +176,8 @@ export function createEtcdModel(options: EtcdModelOptions): EtcdModel {
       lastWellMs.set(node.data.memberId, nowMs);
     }
     if (wasCommitting) lastCommitMs = nowMs;
-    if (leader !== null && !canLead(leader)) loseLeader();
+    links.update();
+    if (leader !== null && (isDeposed() || !canLead(leader))) loseLeader();
     if (leader === null) elect();
     for (const node of nodes) connect(node);
     wasInSync = nodes.filter((node) => node.data !== null && model.inSync(node));
@@ -179,6 +185,22 @@ export function createEtcdModel(options: EtcdModelOptions): EtcdModel {
     if (wasCommitting) for (const node of wasInSync) node.isReady = true;
     learn();
     commit();
+  }
+
+  /** Since when each voter without pre-vote has run without a connection to the leader. */
+  const campaignsSinceMs = new Map<EtcdNode, number>();
+
+  /** Such a voter returns with a higher term, to which the leader yields (etcd-io/raft: `Step`). */
+  function isDeposed(): boolean {
+    let hasHigherTerm = false;
+    for (const node of nodes.filter(({ lacksPreVote }) => lacksPreVote)) {
+      const sinceMs = campaignsSinceMs.get(node) ?? timeline.nowMs;
+      const isConnected = connectedToLeader(node);
+      if (isConnected && timeline.nowMs - sinceMs > firstCampaignMs) hasHigherTerm = true;
+      if (runs(node) && isVoter(node) && !isConnected) campaignsSinceMs.set(node, sinceMs);
+      else campaignsSinceMs.delete(node);
+    }
+    return hasHigherTerm;
   }
 
   function loseLeader(): void {
@@ -192,6 +214,8 @@ export function createEtcdModel(options: EtcdModelOptions): EtcdModel {
     electing = true;
     timeline.after(random.between(300, 2_500), () => {
       electing = false;
+      // The election takes place in the highest term.
+      campaignsSinceMs.clear();
       const able = nodes.filter(canWin);
       if (leader === null && able.length > 0) lead(random.pick(able));
       settle();
@@ -222,7 +246,7 @@ export function createEtcdModel(options: EtcdModelOptions): EtcdModel {
     if (lostMs > 0) watch.violated(`${node.instanceId} leads without the acknowledged writes of the last ${lostMs} ms`);
     for (const other of nodes) disconnect(other);
     node.syncedAtMs = timeline.nowMs;
-    node.connectedAtMs = timeline.nowMs;
+    model.ledSinceMs = timeline.nowMs;
   }
 
   function disconnect(node: EtcdNode): void {
@@ -232,13 +256,10 @@ export function createEtcdModel(options: EtcdModelOptions): EtcdModel {
   /** Connections survive a change of leader, but a node must get in sync again. */
   function connect(node: EtcdNode): void {
     const { nowMs } = timeline;
-    if (!runs(node) || (leader !== null && !model.sameSide(node.address, leader.address)))
-      node.connectedAtMs = Number.POSITIVE_INFINITY;
     if (!connectedToLeader(node) || node.data === null) {
       disconnect(node);
       return;
     }
-    node.connectedAtMs = Math.min(node.connectedAtMs, nowMs);
     if (node.syncedAtMs !== Number.POSITIVE_INFINITY) return;
     const behindMs = nowMs - node.data.wholeUntilMs;
     const catchUpMs = node === leader ? 0 : behindMs < 5_000 ? random.between(1, 100) : random.between(200, 4_000);
@@ -268,13 +289,13 @@ export function createEtcdModel(options: EtcdModelOptions): EtcdModel {
   /** Whether a member has not noticed that its connection to another one is silent. */
   function isMissedBy(member: EtcdNode, silent: EtcdNode): boolean {
     if (noticesSilence(options.version) || silent.pid === null) return false;
-    if (runs(silent) && model.sameSide(member.address, silent.address)) return false;
-    return (lastWellMs.get(silent.data?.memberId ?? '') ?? -1) > Math.max(member.startedAtMs, silent.startedAtMs);
+    return links.lostAtMs(member, silent) > Math.max(member.startedAtMs, silent.startedAtMs);
   }
 
   function propose(through: EtcdNode, change: Change, by: Proposer): string | Proposal {
     const connectedSince = (node: EtcdNode | undefined, ms: number) =>
-      node !== undefined && ((runs(node) && timeline.nowMs - node.connectedAtMs >= ms) || isMissedBy(through, node));
+      node !== undefined &&
+      (node === through || links.connectedForMs(through, node) >= ms || isMissedBy(through, node));
     const refused = refusal(change, {
       version: options.version,
       members: history[Math.min(through.data?.applied ?? 0, history.length) - 1] ?? [],
@@ -284,6 +305,9 @@ export function createEtcdModel(options: EtcdModelOptions): EtcdModel {
     });
     if (refused !== null) return refused;
     if (leader === null || !connectedToLeader(through)) return 'etcdserver: no leader';
+    // Only the leader knows whether a learner is ready, and a follower asks its peer port (etcd: PromoteMember).
+    if (change.kind === 'promote' && !links.dials(through.address, leader.address))
+      return 'etcdserver: request timed out';
     // raft accepts one configuration change at a time and drops another one.
     if (pending !== null) return 'etcdserver: request timed out';
     const proposal: Proposal = { change, by, outcome: undefined };

@@ -42,14 +42,14 @@ export interface EtcdNode {
   isReady: boolean;
   /** Whether its last process has not finished reading a large database. */
   isLoading?: boolean;
+  /** Whether its last process raises its term in each election that it loses. */
+  lacksPreVote?: boolean;
   /** Whether a task or an agent has started it to restore data, at an address that clients do not know. */
   isPrivate: boolean;
   /** The end of its output. */
   lastOutput: string;
   /** When it is in sync with the leader; infinite while it is not connected to the leader. */
   syncedAtMs: number;
-  /** Since when it is connected to the leader; infinite while it is not. */
-  connectedAtMs: number;
   /** Notifies the supervisor. */
   onExit: (how: string) => void;
 }
@@ -68,7 +68,6 @@ export function createNode(instanceId: string, address: string): EtcdNode {
     isPrivate: false,
     lastOutput: '',
     syncedAtMs: Number.POSITIVE_INFINITY,
-    connectedAtMs: Number.POSITIVE_INFINITY,
     onExit: () => {},
   };
 }

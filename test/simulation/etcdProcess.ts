@@ -135,7 +135,7 @@ function enter(world: EtcdWorld, node: EtcdNode, flag: Flag): string | null {
       runs(other) &&
       other.data !== null &&
       isAt(told, other.address) &&
-      etcd.sameSide(other.address, node.address),
+      etcd.dials(node.address, other.address),
   );
   if (peer === undefined) return 'cannot fetch cluster info from peer urls: could not retrieve cluster information';
   const listed = etcd.history[(peer.data?.applied ?? 0) - 1] ?? [];

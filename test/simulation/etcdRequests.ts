@@ -1,5 +1,6 @@
 /** What both APIs of the simulated etcd share: the quorum, the log, and the membership. */
 import { createHash } from 'node:crypto';
+import { quorum } from '#model/rules/membership.ts';
 import { compareVersions, toClusterVersion } from '#model/versions/versions.ts';
 import { changeTypes } from '#storage/rewrite/soleMember.ts';
 import { message } from '../protobuf.ts';
@@ -27,6 +28,8 @@ export interface EtcdRequests {
   pause(): Promise<void>;
   /** Waits until this member can commit. Throws Refused if it takes too long. */
   quorum(node: EtcdNode): Promise<void>;
+  /** Waits until this member has connected to the peer port of its leader, or leads. Throws like `quorum`. */
+  forward(node: EtcdNode): Promise<void>;
   /**
    * Adds an entry to the log of each member in sync.
    * @param data default: none
@@ -83,7 +86,8 @@ export function createRequests(
     timeline.after(clusterVersion === null ? firstDecisionMs : decisionMs, decide);
     const versions = etcd.members().map(({ id }) => {
       const disk = diskOf(etcd.nodeOf(id));
-      return disk !== undefined && etcd.inSync(disk.node) ? disk.version : null;
+      const isReached = disk !== undefined && etcd.dials(etcd.leader?.address ?? '', disk.node.address);
+      return isReached && etcd.inSync(disk.node) ? disk.version : null;
     });
     if (versions.length === 0 || versions.includes(null) || !etcd.commits()) return;
     const [lowest = ''] = (versions as string[]).sort(compareVersions);
@@ -94,6 +98,22 @@ export function createRequests(
     if (falls && requests.downgrade === null) return;
     clusterVersion = next;
     commit(null);
+  }
+
+  async function waitFor(node: EtcdNode, untilMs: number, holds: () => boolean): Promise<void> {
+    while (!holds()) {
+      if (!runs(node) || timeline.nowMs > untilMs) throw new Refused('etcdserver: request timed out');
+      await wait(20);
+    }
+  }
+
+  const toLeaderMs = ({ address }: EtcdNode) => etcd.roundTripMs(address, etcd.leader?.address ?? '');
+
+  /** A request travels to the leader, and from there to the nearest quorum. */
+  function travelMs(node: EtcdNode): number {
+    const voters = etcd.members().filter(({ learner }) => !learner);
+    const inSync = voters.flatMap(({ id }) => etcd.nodeOf(id) ?? []).filter(etcd.inSync);
+    return toLeaderMs(node) + (inSync.map(toLeaderMs).sort((a, b) => a - b)[quorum(voters.length) - 1] ?? 0);
   }
 
   const requests: EtcdRequests = {
@@ -112,10 +132,14 @@ export function createRequests(
       if (sick.includes('crawlingDisk')) await wait(crawlingSyncMs);
       if (sick.includes('overload')) await wait(overloadMs);
       if (sick.includes('delay')) await wait(2 * delayMs);
-      while (!(etcd.inSync(node) && etcd.commits())) {
-        if (!runs(node) || timeline.nowMs > untilMs) throw new Refused('etcdserver: request timed out');
-        await wait(20);
-      }
+      const linksMs = travelMs(node);
+      if (linksMs > 0) await wait(linksMs);
+      await waitFor(node, untilMs, () => etcd.inSync(node) && etcd.commits());
+    },
+    async forward(node) {
+      const reachesLeader = () => etcd.reportsLeader(node) && etcd.dials(node.address, etcd.leader?.address ?? '');
+      await waitFor(node, timeline.nowMs + longestMs, reachesLeader);
+      await wait(toLeaderMs(node));
     },
     async change(node, change) {
       const by = { instanceId: node.instanceId, changedIn: [], lookBeganMs: 0, token: 0 };

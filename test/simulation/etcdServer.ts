@@ -1,7 +1,6 @@
 /** etcd as simulated processes run it: its command line, data directory and ports, around the model of a cluster. */
 import type { EventEmitter } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
-import type { ServerResponse } from 'node:http';
 import { join } from 'node:path';
 import { peerPort } from '#model/dns/addresses.ts';
 import { parseQuotaBytes } from '#model/reports/metrics.ts';
@@ -12,7 +11,7 @@ import { addressesOf } from './conditions.ts';
 import { type Cluster, createCluster } from './etcdCluster.ts';
 import { databaseIn } from './etcdDatabase.ts';
 import { createEtcdDisk, type EtcdDisk } from './etcdDisk.ts';
-import { clientServer, disturbRead, snapshotOf } from './etcdHttp.ts';
+import { clientServer, disturbRead, peerServer, snapshotOf } from './etcdHttp.ts';
 import type { EtcdModelOptions } from './etcdModel.ts';
 import { answersClients, createNode } from './etcdNode.ts';
 import { endEtcd, type Flag, startEtcd } from './etcdProcess.ts';
@@ -20,7 +19,6 @@ import { restoredCluster, restoreSnapshot } from './etcdRestored.ts';
 import { dataFault, hasV2Keys, joinFault, replays, usualSnapshotCount } from './etcdUpgrades.ts';
 import { stallEtcd, streamSnapshot } from './largeDatabase.ts';
 import type { Program, SimulatedProcess } from './node/machine.ts';
-import { httpServer } from './node/messages.ts';
 import type { Secured } from './node/tls.ts';
 import type { Wire } from './node/wire.ts';
 
@@ -113,6 +111,7 @@ function serve(owner: SimulatedProcess, cluster: Cluster, version: string, flag:
   const snapshotCount = Number(flag('snapshot-count') || usualSnapshotCount(version));
   Object.assign(disk, { version, snapshotCount, replaysEtcd2, quotaBytes: parseQuotaBytes(owner.args) });
   if (owner.args.some((one) => one.includes('bootstrap-defrag-threshold'))) disk.fileBytes = cluster.v3Store.usedBytes;
+  node.lacksPreVote = flag('pre-vote') !== 'true' && compareVersions(version, '3.5.0') < 0;
   node.isPrivate = owner.args[0] === 'timeout';
   startEtcd(world, node, { binary: '', arguments: owner.args, dataDir });
   if (requests.entries.length === 0) requests.begin(world.etcd.members());
@@ -165,12 +164,16 @@ function serve(owner: SimulatedProcess, cluster: Cluster, version: string, flag:
       }),
     );
   }
-  listen(
-    owner,
-    node.address,
-    `${new URL(urls[0] ?? '').hostname}:${peerPort}`,
-    httpServer((_, response: ServerResponse) => response.writeHead(404).end()),
-  );
+  servePeers(owner, cluster, disk, flag);
+}
+
+function servePeers(owner: SimulatedProcess, cluster: Cluster, disk: EtcdDisk, flag: Flag): void {
+  const { tls } = getMinorFacts(disk.version);
+  const peerFlag: Flag = (name) => flag(`peer-${name}`);
+  const secured = flag('listen-peer-urls').startsWith('https') && securedBy(peerFlag, tls.reloads, false);
+  const [url = ''] = flag('listen-client-urls').split(',');
+  const place = `${new URL(url).hostname}:${peerPort}`;
+  listen(owner, disk.node.address, place, Object.assign(peerServer(cluster, disk), secured && { secured }));
 }
 
 /** Never resolves if the process ends first. */

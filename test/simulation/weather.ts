@@ -35,8 +35,8 @@ export interface Weather {
   readonly cutFromAws: Set<string>;
   /** Sides of a network partition by address; all others are on side 0. */
   readonly sides: Map<string, number>;
-  /** Returns whether the links of the local AWS connect two addresses; undefined if one of them has no links. */
-  isLinked: (one: string, other: string) => boolean | undefined;
+  /** Returns the link of the local AWS from one address to the peer port of another; undefined if either has no links. */
+  peerLink: (from: string, to: string) => { readonly delayMs: number; readonly cut: boolean } | undefined;
   /** Returns whether the deployed security groups let one address connect to a TCP port of another address. */
   admits: (from: string, to: string, port: number) => boolean;
   /** A live instance that EC2 and Auto Scaling both deny, for less time than a confirmation takes. */
@@ -90,7 +90,7 @@ export function createWeather(): Weather {
     services: { ec2: clear(), autoscaling: clear(), dynamodb: clear() },
     cutFromAws: new Set(),
     sides: new Map(),
-    isLinked: () => undefined,
+    peerLink: () => undefined,
     admits: () => true,
     denied: null,
     mayDenyAtMs: 0,

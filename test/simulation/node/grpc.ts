@@ -27,7 +27,7 @@ export function http2Of(owner: SimulatedProcess): object {
       const { protocol, hostname, port } = new URL(url);
       const client = protocol === 'https:' ? options : null;
       const place = `${hostname}:${port}`;
-      const route = routeTo(owner, place);
+      const route = routeTo(owner, place, client !== null);
       const later: Later = (work) => route(() => owner.guard(work));
       // It carries no data, but shares the fate of a connection: it waits during a cut, and ends with the server.
       const wire = network.connect(route, place, client);

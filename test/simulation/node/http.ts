@@ -21,7 +21,7 @@ export function networkingOf(owner: SimulatedProcess, dateOf: () => string) {
   const { network } = owner.machine;
 
   function connect(place: string, client: Presented | null = null): Wire {
-    const wire = network.connect(routeTo(owner, place), place, client);
+    const wire = network.connect(routeTo(owner, place, client !== null), place, client);
     owner.hold(wire);
     return wire;
   }
