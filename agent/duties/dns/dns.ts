@@ -15,6 +15,7 @@ import {
 } from '#model/dns/dnsRecords.ts';
 import { hasStrandedName, listNameValues } from '#model/dns/nameTargets.ts';
 import { decideOwnership } from '#model/dns/ownership.ts';
+import { classifyFailedCall } from '#model/reports/failedCalls.ts';
 import { AwsCallError } from '../../clients/aws/awsErrors.ts';
 import { createHostedZone } from '../../clients/aws/hostedZone.ts';
 import { describeError } from '../../host/errors.ts';
@@ -36,7 +37,6 @@ const roundMarginMs = 2_000;
  * A longer one would keep a dead member in the records after Route 53 is back.
  */
 const pausesMs = { first: 2_000, longest: 4_000 } as const;
-const slowDown = new Set(['Throttling', 'ThrottlingException', 'PriorRequestNotComplete', 'ServiceUnavailable']);
 
 /** How long the agent does without latency records that Route 53 has rejected, before it tries them again. */
 const withoutLatencyMs = 600_000;
@@ -48,8 +48,10 @@ function isRefusal(error: unknown): boolean {
   return error instanceof AwsCallError && refusal.has(error.code);
 }
 
+/** An overloaded Route 53 gets the same relief as one that throttles. */
 function isSlowDown(error: unknown): boolean {
-  return error instanceof AwsCallError && slowDown.has(error.code);
+  const isOverloaded = error instanceof AwsCallError && error.code === 'ServiceUnavailable';
+  return isOverloaded || classifyFailedCall(error) === 'throttled';
 }
 
 export function createDns({ identity: { cluster, address }, aws, record, log, clock }: AgentBasics): Dns {
