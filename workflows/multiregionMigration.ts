@@ -129,7 +129,7 @@ function createStates(machine: MachineScope, holder: LockHolderPaths, times: Mem
     begin: step(machine, 'Begin the region change', 'beginRegionChange', { ...holder, request, plan: '$.plan' }),
     whichAction: new Choice(scope, 'Which action?', otherwiseMeans('leave the second region')),
 
-    enableRegion: step(machine, 'Enable the second region', 'enableRegion', holder),
+    enableRegion: step(machine, stateNames.enableRegion, 'enableRegion', holder),
     skipMeasuring: new Pass(scope, 'Skip the measurement', { result: Result.fromArray([]), resultPath: '$.measured' }),
     measuring: measureRoundTrips(machine, times),
     setTimingForTwo: setTiming(stateNames.setTimingForTwo, '$.measured'),

@@ -50,6 +50,7 @@ const released = {
   ],
   MultiregionMigration: [
     'Change the regions',
+    'Enable the second region',
     'Set the timing for two regions',
     'Set the timing for one region',
     'Remove an instance',

@@ -51,6 +51,7 @@ export const stateNames = {
   stopJoiningAfterFailure: 'Stop instances from joining after the failure',
 
   // MultiregionMigration.
+  enableRegion: 'Enable the second region',
   setTimingForTwo: 'Set the timing for two regions',
   setTimingForOne: 'Set the timing for one region',
   removeInstance: 'Remove an instance',

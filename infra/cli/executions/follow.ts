@@ -5,7 +5,7 @@ import {
   paginateGetExecutionHistory,
   type SFNClient,
 } from '@aws-sdk/client-sfn';
-import { withoutPosition } from '../../../workflows/states/stateNames.ts';
+import { stateNames, withoutPosition } from '../../../workflows/states/stateNames.ts';
 
 export interface Ended {
   readonly status: string;
@@ -83,7 +83,11 @@ const quiet = new Set(['WaitStateEntered', 'ChoiceStateEntered']);
 export function lineOf(event: HistoryEvent): string[] {
   const name = withoutPosition(event.stateEnteredEventDetails?.name ?? '');
   if (name === '' || quiet.has(event.type ?? '')) return [];
-  const member = memberIn(event.stateEnteredEventDetails?.input);
+  const input = event.stateEnteredEventDetails?.input;
+  // The state also enables a third region.
+  if (name === stateNames.enableRegion)
+    return [`Enable the region ${JSON.parse(input ?? '{}').plan?.second ?? ''}`.trim()];
+  const member = memberIn(input);
   return [member === null ? name : `${name}: ${member}`];
 }
 

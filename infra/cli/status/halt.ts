@@ -4,13 +4,13 @@ import type { RegionChangeRecord, UpgradeRecord } from '#model/record/record.ts'
 import type { Heading } from '#model/reports/headings.ts';
 import type { Problem } from '#model/reports/problems.ts';
 import { regionOfZone } from '#model/rules/regions.ts';
-import { isOlderMinor } from '#model/versions/versions.ts';
 import { isTakeBack } from '../../../tasks/maintenance/decide/stops.ts';
 import { nameAlarms } from '../../../tasks/shared/decide/alarmStates.ts';
 import { describeHeldLock, describeStep } from '../../../tasks/shared/decide/haltSummary.ts';
 import { canResumeByRedrive } from '../../../tasks/shared/decide/redrive.ts';
 import { formatWays, type WayOut } from '../../../tasks/shared/decide/wayOut.ts';
 import { listWaysOut } from '../../../tasks/shared/decide/waysOut.ts';
+import { findDirection } from '../../../tasks/upgrade/decide/direction.ts';
 import { findPatchInStatus, findReturnWays } from './crashingPatch.ts';
 import type { StatusFacts } from './facts.ts';
 import { listWaysOfRegions } from './lostRegions.ts';
@@ -83,8 +83,7 @@ function describeUpgrade(upgrade: UpgradeRecord, facts: StatusFacts): string {
 
 function describeStop({ from, to, current }: UpgradeRecord, holder: string): string {
   if (current?.back) return `the rollback from ${current.to} to ${current.from} (${holder}) has stopped`;
-  const kind = isOlderMinor(current?.to ?? to, current?.from ?? from) ? 'downgrade' : 'upgrade';
-  const what = from === to ? `change to ${to}` : `${kind} from ${from} to ${to}`;
+  const what = from === to ? `change to ${to}` : `${findDirection({ from, to })} from ${from} to ${to}`;
   const where = current === undefined ? 'between two hops' : `in the hop ${current.from} to ${current.to}`;
   return `the ${what} (${holder}) has stopped ${where}`;
 }

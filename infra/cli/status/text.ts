@@ -80,7 +80,7 @@ export function clusterLines(facts: StatusFacts): readonly string[] {
     `Survives   ${describeSurvival(facts)}`,
     `Lock       ${lockText(facts)}`,
     ...operationLines(facts),
-    ...(facts.upgrade === null ? [] : [`Upgrade    ${upgradeText(facts.upgrade)}`]),
+    ...(facts.upgrade === null ? [] : [`Upgrade    ${upgradeText(facts.upgrade, facts.holderEnded)}`]),
     `DNS        ${dns.verdict === 'inSync' ? `in sync, ${dns.actual.length} records` : `${dns.verdict}: ${dns.reason}`}`,
     ...(dns.verdict === 'inSync' ? [] : differences(dns).map((line) => `           ${line}`)),
     `Archive    ${archiveText(group.instances)}`,
@@ -221,10 +221,11 @@ function describeDirection({ from, to, current, done, v2Keys }: UpgradeRecord): 
   return done.length > 0 && v2Keys !== 'deleted' ? `rolled back to ${to}` : `to ${to}`;
 }
 
-function upgradeText(upgrade: UpgradeRecord): string {
+function upgradeText(upgrade: UpgradeRecord, hasStopped: boolean): string {
   const { from, to, beganAt, endedAt, current, done } = upgrade;
   const hops = `${done.length} ${done.length === 1 ? 'hop' : 'hops'} done`;
-  const now = current === undefined || current.back ? '' : `, ${current.from} to ${current.to} under way`;
+  const state = hasStopped ? 'stopped' : 'under way';
+  const now = current === undefined || current.back ? '' : `, ${current.from} to ${current.to} ${state}`;
   const begun = `${describeDirection(upgrade)}, started ${beganAt}`;
   if (endedAt === undefined) return `${begun}, ${hops}${now}`;
   // An abandoned upgrade has an end too. The record does not say which it was.

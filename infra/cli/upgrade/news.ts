@@ -1,6 +1,7 @@
 /** Selects the steps that are reported, with one line for each. Pure. */
 
 import type { Loss, NextMember } from '../../../tasks/shared/tasks.ts';
+import { directionWords, findDirection } from '../../../tasks/upgrade/decide/direction.ts';
 import type { BakeCheck } from '../../../tasks/upgrade/tasks.ts';
 import { anyMemberUpgrade, bakeStates, lossStates, stateNames } from '../../../workflows/states/stateNames.ts';
 import { bytesText } from '../shared/text.ts';
@@ -30,8 +31,6 @@ export const shown: ReadonlySet<string> = new Set([
   stateNames.takeRaftSnapshots,
 ]);
 
-const verbs: Readonly<Record<string, string>> = { downgrade: 'downgrade', rollBack: 'roll back' };
-
 type Text = (progress: Progress, step: Step) => string | null;
 
 /** Texts that replace the name of an entered state. */
@@ -42,7 +41,8 @@ export const enteredNews: Readonly<Record<string, Text>> = {
   },
   [anyMemberUpgrade]: (progress, { data }) => {
     const member = currentMember(progress);
-    const verb = verbs[currentHop(progress)?.kind ?? ''] ?? 'upgrade';
+    const hop = currentHop(progress);
+    const { verb } = directionWords[hop === null ? 'upgrade' : findDirection(hop)];
     return (
       member &&
       `  ${member.member}${member.leads ? ', the leader' : ''}: ${verb}${place(progress, (data.next as NextMember).remaining)}`
@@ -109,6 +109,8 @@ export function newsOf(progress: Progress, step: Step): string | null {
 function place(progress: Progress, remaining?: number): string {
   const hop = currentHop(progress);
   if (hop === null || hop.members.length > hop.size) return '';
+  // A rollback changes only the members that the halted hop has reached.
+  if (hop.kind === 'rollBack') return `, ${hop.members.length} of ${hop.members.length + (remaining ?? 1) - 1}`;
   return `, ${remaining === undefined ? hop.members.length : hop.size - remaining + 1} of ${hop.size}`;
 }
 

@@ -1,6 +1,7 @@
 /** Formats the plan of an upgrade as text. Pure. */
 
 import { sizeText } from '#model/data/volumeSpace.ts';
+import { findDirection } from '../../../tasks/upgrade/decide/direction.ts';
 import { changesMinor, selectChanged } from '../../../tasks/upgrade/decide/hop.ts';
 import type { Gate, Hop, UpgradePlan } from '../../../tasks/upgrade/tasks.ts';
 import { aboutText, table } from '../shared/text.ts';
@@ -31,9 +32,13 @@ export function planText({
     );
   if (hops.length === 0) return `Plan: every member of ${cluster} already runs ${to}`;
   const count = `${hops.length} ${hops.length === 1 ? 'hop' : 'hops'}`;
-  const isRollBack = hops[0]?.kind === 'rollBack';
+  const isRollBack = findDirection({ from, to, hops }) === 'rollback';
   const way = isRollBack ? 'rolling back' : 'resuming';
   const resumed = resumedFrom === null ? '' : `, ${way} the upgrade that started ${resumedFrom}`;
+  const last = lastBackup === null ? 'none yet' : `${lastBackup.at}, ${lastBackup.key}`;
+  const next = hops.some(changesMinor)
+    ? `${lastBackup === null ? 'one' : 'another one'} is made before each minor release`
+    : `a ${isRollBack ? 'rollback' : 'patch release'} needs none`;
   return [
     `Plan: cluster ${cluster} from ${from} to ${to} in ${count}, about ${aboutText(estimatedSeconds * 1000)}${resumed}`,
     ...hops.flatMap((hop, index) => [`  ${index + 1}. ${hopText(hop)}`, ...hop.gates.map(gateText)]),
@@ -45,7 +50,7 @@ export function planText({
         leads ? 'leader' : '',
       ]),
     ),
-    `  Last backup: ${lastBackup === null ? 'none yet' : `${lastBackup.at}, ${lastBackup.key}`}; ${hops.some(changesMinor) ? 'another one is made before each minor release' : `a ${isRollBack ? 'rollback' : 'patch release'} needs none`}`,
+    `  Last backup: ${last}; ${next}`,
     `  Releases: ${releases.map((one) => `${one.version} (${sources[one.from]})`).join(', ')}`,
     ...(space
       ? [`  Space: ${space.member} needs ${sizeText(space.neededBytes)}, and has ${sizeText(space.freeBytes)} free`]

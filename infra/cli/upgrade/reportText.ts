@@ -1,7 +1,8 @@
 /** Formats the report of an upgrade as text. Pure. */
 
-import { isOlderMinor } from '#model/versions/versions.ts';
 import { describeLost } from '../../../tasks/shared/decide/strength.ts';
+import { directionWords, findDirection, isIdle } from '../../../tasks/upgrade/decide/direction.ts';
+import type { UpgradePlan } from '../../../tasks/upgrade/tasks.ts';
 import { waysOutLines } from '../operations/text.ts';
 import { durationText, table } from '../shared/text.ts';
 import type { MemberReport } from './members.ts';
@@ -41,11 +42,13 @@ const headlines: Readonly<Record<Outcome, string>> = {
 };
 
 function headline({ outcome, plan, tookMs, failure }: Report): string {
-  const way = plan === null ? '' : `: cluster ${plan.cluster}, ${plan.from} to ${plan.to}`;
-  const done = plan !== null && isOlderMinor(plan.to, plan.from) ? 'Downgraded' : headlines.upgraded;
-  const what =
-    outcome === 'upgraded' ? `${plan?.hops[0]?.kind === 'rollBack' ? 'Rolled back' : done}${way}` : headlines[outcome];
+  const what = outcome === 'upgraded' && plan !== null ? describeDone(plan) : headlines[outcome];
   return failure === null ? `${what}, in ${durationText(tookMs)}` : `${what}, after ${durationText(tookMs)}`;
+}
+
+function describeDone(plan: UpgradePlan): string {
+  const done = isIdle(plan) ? 'Nothing to do' : directionWords[findDirection(plan)].done;
+  return `${done}: cluster ${plan.cluster}, ${plan.from} to ${plan.to}`;
 }
 
 function failureLines({ error, cause, member, runbook }: Failure): readonly string[] {

@@ -1,5 +1,7 @@
 /** Formats the line below the steps of an upgrade. Pure. */
 
+import { directionWords, findDirection } from '../../../tasks/upgrade/decide/direction.ts';
+import { anyMemberUpgrade } from '../../../workflows/states/stateNames.ts';
 import type { ShownWait } from '../executions/waitLines.ts';
 import { aboutText, clockText, durationText } from '../shared/text.ts';
 import { isOverdue, remainingMs } from './estimate.ts';
@@ -20,11 +22,13 @@ export function statusLine(
   const member = currentMember(progress);
   const where = hop === null ? [] : [`hop ${hop.number} of ${hop.of}, ${describeHop(hop)}`];
   const what = member === null ? [] : [member.member];
+  const isAtMember = hop !== null && progress.doing === anyMemberUpgrade;
+  const doing = isAtMember ? `${directionWords[findDirection(hop)].title} the member` : progress.doing;
   return [
     clockText(nowMs - startedAtMs),
     ...where,
     ...what,
-    progress.doing ?? 'Starting',
+    doing ?? 'Starting',
     ...(isUnknown ? [`for ${durationText(nowMs - progress.doingSinceMs)}`] : leftText(progress, nowMs, backupLeftMs)),
   ].join(' · ');
 }

@@ -1,6 +1,8 @@
 /** Formats a rehearsal for the terminal. Pure. */
+
 import { moveLeaderFrom } from '#model/rules/successors.ts';
-import { compareVersions, isOlderMinor } from '#model/versions/versions.ts';
+import { compareVersions } from '#model/versions/versions.ts';
+import { directionWords, findDirection } from '../../../tasks/upgrade/decide/direction.ts';
 import { outcomeText } from '../../cli/shared/form.ts';
 import { durationText, table } from '../../cli/shared/text.ts';
 import type { Summary } from './summary.ts';
@@ -55,7 +57,8 @@ export function explainFailedWrites({ members, hops, downMs }: Summary): readonl
 
 export function headlineOf({ succeeded, from, to, members, tookMs, problem }: Summary): string {
   const way = `${members} member${members === 1 ? '' : 's'} from ${from} to ${to}`;
+  const direction = findDirection({ from, to });
   return succeeded
-    ? `${isOlderMinor(to, from) ? 'Downgraded' : 'Upgraded'} ${way} in ${durationText(tookMs)}`
-    : `The upgrade failed: ${way}, after ${durationText(tookMs)}: ${problem}`;
+    ? `${directionWords[direction].done} ${way} in ${durationText(tookMs)}`
+    : `The ${direction} failed: ${way}, after ${durationText(tookMs)}: ${problem}`;
 }

@@ -1,11 +1,11 @@
 /** The field `summary` of an upgrade's plan, hops, steps and result. It is for a person who reads the console. Pure. */
 
-import { compareVersions, parseVersion } from '#model/versions/versions.ts';
 import { referToAgentLog } from '../../shared/decide/agentLog.ts';
 import { describePosition } from '../../shared/decide/nextMember.ts';
 import { buildResumeInput, formatInput } from '../../shared/decide/wayOut.ts';
 import type { NextMember } from '../../shared/tasks.ts';
 import type { CheckedUpgrade, Hop, NextHop, UpgradePlan, UpgradeReport } from '../tasks.ts';
+import { directionWords, findDirection } from './direction.ts';
 import { selectChanged } from './hop.ts';
 
 export function summarizePlan(plan: UpgradePlan, { action, dryRun }: CheckedUpgrade): string {
@@ -22,7 +22,11 @@ export function summarizePlan(plan: UpgradePlan, { action, dryRun }: CheckedUpgr
 function describeWork({ cluster, from, to, hops, order, estimatedSeconds }: UpgradePlan): string {
   const [first] = hops;
   if (first === undefined) return `restart no member, because all run etcd ${to} already`;
-  const way = first.kind === 'rollBack' ? `roll back from etcd ${first.from} to ${to}` : describeWay(from, to);
+  const direction = findDirection({ from, to, hops });
+  const way =
+    from === to && direction !== 'rollback'
+      ? `complete the ${direction} to etcd ${to}`
+      : `${directionWords[direction].verb} from etcd ${from} to ${to}`;
   // A hop that only prepares the data ends at the release with which it began.
   const releases = [...new Set(hops.map((hop) => hop.to))].join(', then ');
   const stops = hops.length === 1 ? 'one hop' : `${hops.length} hops (to ${releases})`;
@@ -34,14 +38,6 @@ function describeWork({ cluster, from, to, hops, order, estimatedSeconds }: Upgr
   return `${way} in cluster ${cluster}, with ${stops}, in about ${minutes} min. ${members === '' ? 'No member has to change' : sequence}`;
 }
 
-function describeWay(from: string, to: string): string {
-  if (from === to) return `complete the upgrade to etcd ${to}`;
-  return `${isDownwards(from, to) ? 'downgrade' : 'upgrade'} from etcd ${from} to ${to}`;
-}
-
-const isDownwards = (from: string, to: string): boolean =>
-  parseVersion(from) !== null && parseVersion(to) !== null && compareVersions(to, from) < 0;
-
 /** It is also the result of an upgrade that pauses after this hop. */
 export function summarizeHop({ hop, done, remaining }: Omit<NextHop, 'summary'>, request: CheckedUpgrade): string {
   if (remaining === 0) return 'No hop is left.';
@@ -50,13 +46,14 @@ export function summarizeHop({ hop, done, remaining }: Omit<NextHop, 'summary'>,
   return `${summary} After it, the upgrade pauses with the lock held. Start RollingUpgrade with ${formatInput(buildResumeInput({ pausesBetweenHops: true }))} to continue.`;
 }
 
-export function summarizeStep(next: NextMember, { to }: Hop, cluster: string): string {
+export function summarizeStep(next: NextMember, { to, kind }: Hop, cluster: string): string {
   const { step, member, leads, members, later } = next;
   if (step === 'done') return `All members run etcd ${to}: ${members.join(', ')}.`;
   const done = members.filter((name) => name !== member && !later.includes(name));
+  const isRollback = kind === 'rollBack';
   return [
-    `This step restarts ${member}${leads ? ' (the leader)' : ''} with etcd ${to}, as ${describePosition(next)}.`,
-    `Done: ${done.join(', ') || 'none'}.`,
+    `This step restarts ${member}${leads ? ' (the leader)' : ''} with etcd ${to}, ${isRollback ? 'to roll it back' : `as ${describePosition(next)}`}.`,
+    `${isRollback ? 'On that release' : 'Done'}: ${done.join(', ') || 'none'}.`,
     `Next: ${later.join(', then ') || 'none'}.`,
     referToAgentLog(cluster, member),
   ].join(' ');

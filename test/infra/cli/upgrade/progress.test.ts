@@ -210,10 +210,17 @@ describe('the states with special handling by name', () => {
   );
 });
 
-test('the line of a member says that it is downgraded', () => {
-  const down = { ...minor, kind: 'downgrade', from: '3.6.17', to: '3.5.36' };
-  const { lines } = new SimulatedUpgrade().begun().hop(down, 0, 1).member(names[0], '3.5.36', 300, 5);
-  expect(lines.join('\n')).toContain(`${names[0]}: downgrade`);
+test.each([
+  ['downgrade', '3.5.36', 'downgrade, 3 of 3'],
+  ['patch', '3.6.16', 'downgrade, 3 of 3'],
+  ['rollBack', '3.5.36', 'roll back, 1 of 1'],
+])('in a hop of the kind %s to %s, the line of the only member that is left says "%s"', (kind, to, words) => {
+  const upgrade = new SimulatedUpgrade().begun().hop({ ...minor, kind, from: '3.6.17', to }, 0, 1);
+  const { lines, progress } = upgrade.step('entered', 'Upgrade the member', {
+    next: { member: names[0], remaining: 1 },
+  });
+  expect(lines.at(-1)).toContain(`${names[0]}: ${words}`);
+  expect(statusLine(progress, 0, 0)).not.toMatch(/upgrade/i);
 });
 
 describe('after a redrive', () => {

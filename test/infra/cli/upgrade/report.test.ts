@@ -140,12 +140,13 @@ const planWith = (changes: Partial<UpgradePlan>) => ({
 test.each<[Partial<UpgradePlan>, RegExp]>([
   [{}, /^Upgraded: /],
   [{ from: '3.7.4' }, /^Downgraded: /],
+  [{ from: '3.6.18', hops: [plainHop('patch', '3.6.18', '3.6.17')] }, /^Downgraded: /],
   [{ from: '3.6.17', hops: [] }, /^Nothing to do: /],
   [{ from: '3.6.17', hops: [], resumedFrom: '2026-12-17T14:02:10Z' }, /^Upgraded: /],
-])('on a terminal, the plan with %j has the result %s', (changes, result) => {
+])('on a terminal and in a pipe, the plan with %j has the result %s', (changes, result) => {
   const { progress } = new SimulatedUpgrade().begun().step('entered', 'Cluster upgraded');
   const report = reportOf(execution, { ...progress, plan: planWith(changes) }, succeeded, 1);
-  expect(upgradeOutcome(report, typed).result).toMatch(result);
+  for (const text of [upgradeOutcome(report, typed).result, reportText(report)]) expect(text).toMatch(result);
 });
 
 test.each([
