@@ -6,7 +6,7 @@ import {
   type IncomingHttpHeaders,
   type IncomingMessage,
 } from 'node:http';
-import { toTlsOptions } from './tlsOptions.ts';
+import { toReusedTlsOptions, toTlsOptions } from './tlsOptions.ts';
 
 /** The client certificate of this process and the authorities that it trusts; each PEM. */
 export interface TlsIdentity {
@@ -56,10 +56,12 @@ async function overTls({ tls, newConnection }: HttpRequest): Promise<{ agent: Ag
   const https = await import('node:https');
   const known = newConnection ? undefined : secureAgents.get(tls ?? anonymous);
   if (known !== undefined) return { agent: known, request: https.request };
-  const options = tls && toTlsOptions(tls);
-  // A resumed session does not show the certificate.
-  if (newConnection) return { agent: new https.Agent({ maxCachedSessions: 0, ...options }), request: https.request };
-  const agent = new https.Agent({ keepAlive: true, ...options });
+  if (newConnection) {
+    const options = tls && (await toReusedTlsOptions(tls));
+    // A resumed session does not show the certificate.
+    return { agent: new https.Agent({ maxCachedSessions: 0, ...options }), request: https.request };
+  }
+  const agent = new https.Agent({ keepAlive: true, ...(tls && toTlsOptions(tls)) });
   secureAgents.set(tls ?? anonymous, agent);
   return { agent, request: https.request };
 }

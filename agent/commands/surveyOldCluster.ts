@@ -16,7 +16,7 @@ import { createEtcdClient, type ListedMember } from '../clients/etcd/etcdClient.
 import { presentedToEtcd } from '../clients/etcd/etcdHttp.ts';
 import { readV2Key, readV2State } from '../clients/etcd/etcdLockKeys.ts';
 import { parseMetric, readCommandLine, readMetricsPage } from '../clients/etcd/etcdMetrics.ts';
-import { exchange } from '../clients/http.ts';
+import { probePeerPort } from '../clients/etcd/etcdPeerPort.ts';
 import type { OldTrust } from '../duties/certificates/certificates.ts';
 import { forbidsIntermediates } from '../host/chains.ts';
 import { describeError } from '../host/errors.ts';
@@ -111,11 +111,9 @@ async function surveyMember(
   const [address = ''] = listClientAddresses(member);
   const host = stripPort(address);
   const tls = presentedToEtcd() === null ? null : context.transport.peerIdentity();
-  // Any response shows that the port is open, and that it accepts the certificate.
-  const peerPort = exchange({ method: 'GET', url: `${peerUrls[0]}/version`, timeoutMs, ...(tls && { tls }) });
   const [[answer, clientProblem], [, peerProblem], [found]] = await Promise.all([
     attempt(readMemberState(address, context)),
-    attempt(peerPort),
+    attempt(probePeerPort(peerUrls[0] ?? '', tls, timeoutMs)),
     attempt(isIPv4(host) ? Promise.resolve({ address: host }) : lookup(host, 4)),
   ]);
   const { state = null, users = null } = answer ?? {};

@@ -5,7 +5,6 @@ import { describeError } from '../host/errors.ts';
 import type { Description, HousekeepingRound } from '../protocol.ts';
 import { reconcileDns } from './dns/clusterDns.ts';
 import { type Draining, drainMember } from './dns/drain.ts';
-import { createElectionWatch } from './dns/elections.ts';
 import type { AgentContext } from './ground/context.ts';
 import type { ClusterState } from './ground/view/clusterView.ts';
 import type { Observation } from './ground/view/observe.ts';
@@ -37,11 +36,10 @@ export interface LeaderWork {
 }
 
 export function createLeaderWork(context: AgentContext): LeaderWork {
-  const { identity, record, dns, reports, log, clock } = context;
+  const { identity, record, dns, reports, log } = context;
   const housekeeping = createHousekeeping(context);
   const space = createDatabaseSpace(context);
   const watchAdoption = createAdoptionWatch(context);
-  const elections = createElectionWatch(clock);
   const results: LeaderResults = { round: null, known: null, dns: null, foreignMembers: [] };
   let stateForOldLeader: ClusterState | null = null;
   let drained = false;
@@ -49,8 +47,6 @@ export function createLeaderWork(context: AgentContext): LeaderWork {
   const dnsPauses = async () => (await readPauseReason('dns', record)) !== null;
 
   async function updateDns({ state, locked }: Omit<HousekeepingOutcome, 'round'>): Promise<void> {
-    const view = state ?? locked;
-    if (view && elections.mayBeElecting(view.members)) return;
     const exceptions = drained ? { leaving: identity.instanceId } : {};
     if (state !== null) {
       const done = await reconcileDns(dns, state, exceptions);
@@ -94,7 +90,6 @@ export function createLeaderWork(context: AgentContext): LeaderWork {
     },
     follow() {
       Object.assign(results, { round: null, known: null, dns: null });
-      elections.reset();
       reportMembers(stateForOldLeader);
       space.clearReports();
     },

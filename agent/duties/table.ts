@@ -56,6 +56,7 @@ export type DutyState = Pick<
   | 'diagnosis'
   | 'sizeWarning'
   | 'unconnectedPeers'
+  | 'peerPorts'
 >;
 
 /** After these times, `status` says what a remedy waits for. */
@@ -80,7 +81,7 @@ export function startDuties(
   context: AgentContext,
   atShutdown?: (work: () => Promise<void>) => void,
 ): (observation?: Observation) => DutyState {
-  const { observe, transport, reports, backups, clock } = context;
+  const { observe, transport, probes, reports, backups, clock } = context;
   const leader = createLeaderWork(context);
   const leadership = createLeadership(context);
   const disks = createDiskWatch(context);
@@ -98,6 +99,8 @@ export function startDuties(
   const watchQuorum = createQuorumLost(context);
   const draining = createDraining(context);
   const wakeLeaderWork = createWakeUp();
+  /** Read apart from the presence, which must be written also if the files cannot be read. */
+  let certifiedNames: readonly string[] | undefined;
   const takeover = createTakeover(
     context,
     {
@@ -106,6 +109,8 @@ export function startDuties(
       data: context.fence.noteForOthers,
       roundTripMs: () => network.state().roundTripMs,
       unconnectedPeers: disks.unconnectedPeers,
+      peerPorts: probes.peerPorts,
+      certifiedNames: () => certifiedNames,
       isOnlyMember: () => leader.results.known?.members.length === 1,
     },
     // An observation from before the takeover would show this member as a follower.
@@ -199,9 +204,10 @@ export function startDuties(
       name: 'transport',
       everyMs: 5_000,
       whileLeaving: true,
-      run() {
+      async run() {
         reports.set('certificates', transport.problems());
-        return transport.refresh();
+        await transport.refresh();
+        certifiedNames = transport.isStale() ? undefined : transport.state()?.names;
       },
     },
     {
@@ -274,7 +280,12 @@ export function startDuties(
       readsVolume: true,
       run: () => archiving.flushStopped(context.fence.isReplaced()),
     },
-    { name: 'health check', everyMs: 5_000, whileLeaving: true, run: health.check },
+    {
+      name: 'health check',
+      everyMs: 5_000,
+      whileLeaving: true,
+      run: async () => probes.round(await health.check()),
+    },
     { name: 'examination', everyMs: 1_000, whileLeaving: true, run: health.examine },
     { name: 'network', everyMs: 5_000, whileLeaving: true, run: network.round },
     { name: 'cut off', everyMs: 1_000, whileLeaving: true, readsVolume: true, run: cutOff.round },
@@ -332,6 +343,7 @@ export function startDuties(
     foreignMembers: leader.results.foreignMembers,
     latency: disks.latency(),
     unconnectedPeers: disks.unconnectedPeers(),
+    peerPorts: probes.peerPorts(),
     archiveBehindMs: archiving.behindMs(),
     data: data.state,
     sizeWarning: sizes.warning(),

@@ -14,6 +14,7 @@ import type { ReasonCode } from '#model/reports/reasons.ts';
 import type { Diagnosis } from '#model/rules/diagnosis.ts';
 import type { HealthVerdict } from '#model/rules/health.ts';
 import type { Finding } from '#model/rules/housekeeping.ts';
+import type { PeerReport } from '#model/rules/peerLinks.ts';
 import type { TakenBack } from '#model/security/transport.ts';
 
 export interface PhaseReport {
@@ -100,6 +101,7 @@ export interface Description extends PhaseReport {
    * unknown.
    */
   readonly unconnectedPeers?: readonly string[] | undefined;
+  readonly peerPorts?: PeerReport['peerPorts'];
   /** The last round of the leader's housekeeping; null on every other member. */
   readonly housekeeping: HousekeepingRound | null;
   /** Members that this cluster did not start, as reported by the leader's agent; empty for every other member. */

@@ -23,6 +23,7 @@ import { createSupervisor } from '../duties/ground/supervise.ts';
 import { createClusterView } from '../duties/ground/view/clusterView.ts';
 import { type Observation, observe } from '../duties/ground/view/observe.ts';
 import { createOtherMembers } from '../duties/ground/view/otherMembers.ts';
+import { createPeerProbes, type PeerProbes } from '../duties/ground/view/peerProbes.ts';
 import { shareObservations } from '../duties/ground/view/shareObservations.ts';
 import { shareRegions } from '../duties/ground/view/shareRegions.ts';
 import { createTuning } from '../duties/settings/tuning.ts';
@@ -31,7 +32,7 @@ import type { AgentEnvironment } from '../host/layout.ts';
 import { chooseEtcdProcess } from '../host/supervisors.ts';
 
 type ForDuties = 'disk' | 'notes' | 'supervisor' | 'fence' | 'transport' | 'tuning' | 'turns' | 'dns' | 'backups';
-type ForReading = 'readClusterView' | 'others' | 'observe';
+type ForReading = 'readClusterView' | 'probes' | 'others' | 'observe';
 
 export interface MemberParts extends AgentBasics, Pick<AgentContext, ForDuties | ForReading> {
   readonly guard: StartGuard;
@@ -49,7 +50,8 @@ export function createMemberParts(basics: AgentBasics, environment: AgentEnviron
   const oldAccess = createOldAccess(aws, record, basics.log);
   const transport = createTransport({ ...basics, disk }, certificates, oldAccess, createClientAccess(basics));
   const readRegions = shareRegions(basics);
-  const readClusterView = createClusterView(basics, readRegions, turns, transport.ofClients);
+  const readClusterView = createClusterView(basics, readRegions, turns, transport.ofClients, () => probes.peerPorts());
+  const probes: PeerProbes = createPeerProbes({ ...basics, transport, readClusterView });
   const tuning = createTuning({ ...basics, readClusterView, transport }, getCommandVersion);
   const notes = createMemberNotes(layout.state);
   const hostChecks = createHostChecks(basics, environment.listenAddress ?? identity.address);
@@ -94,6 +96,7 @@ export function createMemberParts(basics: AgentBasics, environment: AgentEnviron
     crashLog,
     supervisor,
     readClusterView,
+    probes,
     others: createOtherMembers(basics, readRegions),
     observe: observations.fresh,
     observeWithin: observations.within,

@@ -1,13 +1,15 @@
-/** Patroni and etcd's Go client, started from their recipes, while each region of 1 + 1 + 1 is away in turn. */
+/** Patroni and etcd's Go client, started from their recipes, while 1 + 1 + 1 loses a port, and then each region in turn. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { peerPort } from '#model/dns/addresses.ts';
 import { latestPatch } from '#model/versions/minors.ts';
+import { peers } from '../../infra/local/links/places.ts';
 import { createdCluster, type TestCluster, threeTestRegions, within } from '../cluster/support/cluster.ts';
 import { whyNoDiscovery } from '../cluster/support/etcdDiscovery.ts';
 import { expectPlaced } from '../cluster/support/multiregion.ts';
 import { eventuallyLedFromHome, membersByRegion } from '../cluster/support/regionMembers.ts';
-import { loseRegion } from '../cluster/support/regionOutages.ts';
+import { closePort, loseRegion } from '../cluster/support/regionOutages.ts';
 import { startRegisters } from '../cluster/support/registers.ts';
 import { startApplication } from './application.ts';
 import { goClient } from './goClient.ts';
@@ -119,6 +121,20 @@ async function expectWritesWithout(region: string, meanwhile?: () => Promise<unk
     announce(`${application.name}: ${all.filter(({ error }) => error !== null).length} of ${all.length} writes failed`);
   }
 }
+
+test('both applications keep their primary and their lease while no member can dial the home', async () => {
+  await eventuallyLedFromHome(cluster);
+  await awaitWritesOfAll(Date.now());
+  const open = await closePort(cluster, peers, home, peerPort);
+  try {
+    // A move of the leadership back home can wait two minutes for its brake, and a lease would then take its time to end.
+    await sleep(120_000 + 2 * leaseMs);
+    expect(loads.flatMap(({ application }) => application.incidents())).toEqual([]);
+    await awaitWritesOfAll(Date.now());
+  } finally {
+    await open();
+  }
+});
 
 test.each(farRegions)('both applications write without %s, and keep their primary and their lease', async (region) => {
   await expectWritesWithout(region);

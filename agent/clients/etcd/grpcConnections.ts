@@ -1,8 +1,7 @@
 /** The HTTP/2 connections of gRPC calls: shared ones for each member and identity, and new ones for a single call. */
 import type { ClientHttp2Session } from 'node:http2';
-import type { SecureContext } from 'node:tls';
 import { HandshakeFailed, type TlsIdentity } from '../http.ts';
-import { toTlsOptions } from '../tlsOptions.ts';
+import { toReusedTlsOptions } from '../tlsOptions.ts';
 
 export interface GrpcPlace {
   /** `https://ADDRESS:PORT`, or `http:` without an identity. */
@@ -34,8 +33,6 @@ const longestQuickMs = 10_000;
 const maxSessionMemory = 256;
 const shared = new WeakMap<TlsIdentity | typeof anonymous, Map<string, GrpcConnection>>();
 const anonymous = {};
-/** Health checks open a connection each time, and need not parse the same certificates for it. */
-const contexts = new WeakMap<TlsIdentity, SecureContext>();
 
 type Connect = () => ClientHttp2Session;
 
@@ -43,16 +40,13 @@ type Connect = () => ClientHttp2Session;
 async function connectorOf({ url, tls }: GrpcPlace): Promise<Connect> {
   const { connect } = await import('node:http2');
   if (tls === null) return () => connect(url, { maxSessionMemory });
-  const options = toTlsOptions(tls);
-  const { createSecureContext, checkServerIdentity } = await import('node:tls');
-  const secureContext = contexts.get(tls) ?? createSecureContext(options);
-  contexts.set(tls, secureContext);
+  const options = await toReusedTlsOptions(tls);
+  const { checkServerIdentity } = await import('node:tls');
   const { serverAddress } = tls;
-  if (serverAddress === undefined) return () => connect(url, { ...options, secureContext, maxSessionMemory });
+  if (serverAddress === undefined) return () => connect(url, { ...options, maxSessionMemory });
   return () =>
     connect(url, {
       ...options,
-      secureContext,
       maxSessionMemory,
       checkServerIdentity: (_host, certificate) => checkServerIdentity(serverAddress, certificate),
     });

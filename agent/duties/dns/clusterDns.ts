@@ -1,6 +1,7 @@
 /**
  * Derives the DNS records from the view of the cluster. Each writer writes all records from its own view, so writers
- * need no lock among themselves, and the leader's agent corrects what an outdated view has caused. No agent writes
+ * need no lock among themselves, and the leader's agent corrects what an outdated view has caused. A view
+ * that misses members which serve is corrected first (model/dns/wrongViews.ts). No agent writes
  * without a view, or before a new cluster has the auth that its settings ask for (afterAuth.ts).
  *
  * | writer | when | while an operation holds the lock |
@@ -18,6 +19,7 @@
 
 import { toDnsMembers } from '#model/dns/dnsRecords.ts';
 import { listWantedRegions } from '#model/dns/placement.ts';
+import { correctView } from '#model/dns/wrongViews.ts';
 import { writesOldNames } from '#model/record/adoption.ts';
 import type { KnownMember } from '#model/rules/knownMembers.ts';
 import { listTooSlowForNames } from '#model/rules/shedding.ts';
@@ -45,8 +47,13 @@ export function buildDnsFacts(
   state: ClusterState,
   { leaving, drained, paused, urgent }: Exceptions = {},
 ): ReconcileFacts {
-  const { settings, members, instances: known, regions, version, transport, adoption } = state;
-  const findAddress = (name: string) => known.find(({ instanceId }) => instanceId === name)?.address;
+  const { settings, instances: known, regions, version, transport, adoption } = state;
+  const findInstance = (name: string) => known.find(({ instanceId }) => instanceId === name);
+  const findAddress = (name: string) => findInstance(name)?.address;
+  // EC2 lists no instances of a region that does not answer.
+  const isRunning = ({ name, instance, isGivenUp }: KnownMember) =>
+    instance !== 'gone' && !isGivenUp && (findInstance(name)?.state ?? 'running') === 'running';
+  const members = correctView(state.members, isRunning);
   const { hostedZone, recordTtlSeconds, legacyNames, loadBalancer, takeoverRequestedAt } = settings;
   const going = new Set(listTerminating(regions));
   const tooSlow = listTooSlowForNames(members);

@@ -40,6 +40,8 @@ export function createServedNames(clock: Pick<Clock, 'monotonicMs'>, shake = sha
       if (handshake !== null) known.set(name, { names: handshake.names.map(canonicalName), atMs: clock.monotonicMs() });
     };
     await Promise.all(serving.filter((member) => !isCurrent(member)).map(read));
-    return members.map((member) => ({ ...member, certified: known.get(member.name)?.names ?? null }));
+    // This agent may be unable to connect to a member that serves. Its own agent's note then has the names.
+    const findNames = ({ name, notedNames }: DnsMember) => known.get(name)?.names ?? notedNames?.map(canonicalName);
+    return members.map((member) => ({ ...member, certified: findNames(member) ?? null }));
   };
 }

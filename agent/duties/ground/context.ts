@@ -12,6 +12,7 @@ import type { Supervisor } from './supervise.ts';
 import type { ReadClusterView } from './view/clusterView.ts';
 import type { Observation } from './view/observe.ts';
 import type { FindOthers } from './view/otherMembers.ts';
+import type { PeerProbes } from './view/peerProbes.ts';
 
 /** What every duty gets. An agent has one, which agent.ts makes. */
 export interface AgentContext extends AgentBasics {
@@ -23,6 +24,7 @@ export interface AgentContext extends AgentBasics {
   readonly tuning: Tuning;
   readonly turns: MembershipTurns;
   readonly readClusterView: ReadClusterView;
+  readonly probes: PeerProbes;
   readonly others: FindOthers;
   /** Observes this member. The result is at most half a second old. */
   readonly observe: () => Promise<Observation>;

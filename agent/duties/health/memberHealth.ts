@@ -19,7 +19,7 @@ import type { NetworkWatch } from './networkWatch.ts';
 
 export interface MemberHealth {
   /** Makes a health check. Must be called every few seconds. */
-  check(): Promise<void>;
+  check(): Promise<Observation>;
   /** Must be called every second. */
   examine(): void;
   /** @param observation default: that of the last check */
@@ -109,9 +109,11 @@ export function createMemberHealth(context: AgentContext, sources: HealthSources
       lastCheck = await observe();
       databaseBytes = lastCheck.database?.bytes ?? databaseBytes;
       if (lastCheck.status.serverVersion !== null) answeredPid.set(lastCheck.pid);
-      if (!lastCheck.status.readAndWrite.ok) return;
-      examination = null;
-      void listLeftovers();
+      if (lastCheck.status.readAndWrite.ok) {
+        examination = null;
+        void listLeftovers();
+      }
+      return lastCheck;
     },
     examine() {
       if (sources.ownSample() !== null) answeredPid.set(supervisor.pid);

@@ -19,12 +19,14 @@ export interface PresenceSources
   readonly data?: () => PresenceRecord['data'];
   readonly roundTripMs: () => number | null;
   readonly unconnectedPeers: () => readonly string[] | undefined;
+  readonly peerPorts?: () => PresenceRecord['peerPorts'];
+  readonly certifiedNames?: () => PresenceRecord['certifiedNames'];
 }
 
 /** Rounds begin a little early or late, which must not delay a note by a whole round. */
 const toleranceMs = 500;
 
-/** Returns one round, to be called every second. A new role, a sickness, a lost service or a late archive is noted at once. */
+/** Returns one round, to be called every second. A new role, a sickness, a lost service or link, or a late archive is noted at once. */
 export function createPresenceNoting(context: AgentContext, sources: PresenceSources): () => Promise<void> {
   const { record, supervisor, tuning, clock, log } = context;
   const logChange = logChanges(log);
@@ -48,9 +50,10 @@ export function createPresenceNoting(context: AgentContext, sources: PresenceSou
     const hasUnstoredPart = sources.hasUnstoredPart();
     const diagnosis = sources.diagnosis();
     const roundTripMs = sources.roundTripMs();
-    const unconnectedPeers = sources.unconnectedPeers();
     const overdueWrite = sources.overdueWrite();
-    const news = `${isSick(diagnosis)} ${leads} ${unreachable} ${hasUnstoredPart} ${overdueWrite === null} ${data}`;
+    // The duration of probes varies with the load.
+    const ports = JSON.stringify(sources.peerPorts?.() ?? {}).replaceAll('slow', 'open');
+    const news = `${isSick(diagnosis)} ${leads} ${unreachable} ${hasUnstoredPart} ${overdueWrite === null} ${data} ${ports}`;
     const atMs = clock.monotonicMs();
     if (noted?.news === news && atMs - noted.atMs < paceMs(leads) - toleranceMs) return;
     const progress = sample && { clusterId: sample.clusterId, term: sample.term, commit: sample.commit, leads };
@@ -62,7 +65,7 @@ export function createPresenceNoting(context: AgentContext, sources: PresenceSou
         hasUnstoredPart,
         ...(diagnosis.condition !== 'serving' && { diagnosis }),
         ...(roundTripMs !== null && { roundTripMs }),
-        ...(unconnectedPeers && { unconnectedPeers }),
+        ...describeConnections(sources),
         ...(coverage && { coverage }),
         ...(overdueWrite && { overdueWrite }),
         ...(data && { data }),
@@ -74,6 +77,17 @@ export function createPresenceNoting(context: AgentContext, sources: PresenceSou
     } catch (error) {
       logChange('failed', 'presence not noted', { error: describeError(error) }, 'warn');
     }
+  };
+}
+
+function describeConnections(sources: PresenceSources): Partial<PresenceRecord> {
+  const unconnectedPeers = sources.unconnectedPeers();
+  const peerPorts = sources.peerPorts?.();
+  const certifiedNames = sources.certifiedNames?.();
+  return {
+    ...(unconnectedPeers && { unconnectedPeers }),
+    ...(peerPorts && { peerPorts }),
+    ...(certifiedNames && { certifiedNames }),
   };
 }
 

@@ -38,6 +38,8 @@ export interface DnsMember {
   readonly zone?: string | null;
   /** Canonical names in the server certificate that it presents; absent or null: unknown. */
   readonly certified?: readonly string[] | null;
+  /** The names that its own agent has noted for that certificate. */
+  readonly notedNames?: readonly string[];
 }
 
 /** One record set of a hosted zone. */
@@ -226,13 +228,14 @@ export function toDnsMembers(
   drained: ReadonlySet<string> = new Set(),
   addressOf: (name: string) => string | undefined = () => undefined,
 ): readonly DnsMember[] {
-  return selectOwnMembers(members).map(({ name, peerUrls, healthy, isLearner, region, zone }) => ({
+  return selectOwnMembers(members).map(({ name, peerUrls, healthy, isLearner, region, zone, certifiedNames }) => ({
     name,
     address: peerUrls.map(parseHost).find(isIpv4) ?? (addressOf(name) || parseHost(peerUrls[0] ?? '')),
     healthy: healthy && !leaving.has(name) && !drained.has(name),
     learner: isLearner,
     region,
     zone,
+    ...(certifiedNames && { notedNames: certifiedNames }),
     ...(healthy && leaving.has(name) && !drained.has(name) && { lastResort: true }),
     ...(healthy && drained.has(name) && { drainedButServing: true }),
   }));

@@ -1,6 +1,7 @@
 /** The note by which an agent shows the others that it runs, and which services it reaches. Pure. */
 import type { SharedLoad } from '../process/logLoad.ts';
 import type { Diagnosis } from '../rules/diagnosis.ts';
+import type { PeerReport } from '../rules/peerLinks.ts';
 
 /** The services that the leader's duties need besides DynamoDB, without which an agent writes no note at all. */
 export const dutyServices = ['s3', 'route53'] as const;
@@ -62,6 +63,9 @@ export interface PresenceRecord extends SharedLoad {
   readonly roundTripMs?: number;
   /** Ids of the voters with which its etcd has no connection. Absent: none, or unknown. */
   readonly unconnectedPeers?: readonly string[];
+  readonly peerPorts?: PeerReport['peerPorts'];
+  /** The DNS names in the certificate that its member presents. Absent: plain HTTP, or unknown. */
+  readonly certifiedNames?: readonly string[];
   /** Of its data volume. Absent if that has a fault. */
   readonly freeBytes?: number;
   /** `none`: the instance has no data. `servedAlone`: its data is held, and has formed a cluster of its own before. */
@@ -90,6 +94,13 @@ export function findAgentFault(presence: PresenceRecord | null, nowMs: number): 
   if (presence === null) return null;
   if (nowMs - Date.parse(presence.at) > silentAfterMs) return 'silent';
   return presence.unreachable.length > 0 ? 'limited' : null;
+}
+
+/** Returns whether a member serves, by a current note of its own agent; null if that agent is not sure. */
+export function judgeOwnReport({ progress, diagnosis }: PresenceRecord): boolean | null {
+  const { condition = 'serving' } = diagnosis ?? {};
+  if (progress === undefined || ['hung', 'cutOff', 'catchingUp'].includes(condition)) return false;
+  return condition === 'serving' ? true : null;
 }
 
 /**

@@ -19,6 +19,7 @@ export const headings = [
   'backup-overdue',
   'bootstrap-failed',
   'bootstrap-member-missing',
+  'broken-link',
   'certificates-not-issued',
   'certificates-not-renewed',
   'client-certificate-ends',

@@ -7,7 +7,8 @@ import type { LockRecord } from '../record/record.ts';
 import type { Finding } from '../rules/housekeeping.ts';
 import type { KnownMember } from '../rules/knownMembers.ts';
 import { isLapsedDrill } from '../rules/lockRules.ts';
-import { quorum } from '../rules/membership.ts';
+import { assessMembers } from '../rules/memberSafety.ts';
+import { findClosedLinks } from '../rules/peerLinks.ts';
 import { type CertifiedClient, selectEndingClients } from '../security/clientCertificates.ts';
 import type { LatencyP99 } from './latency.ts';
 import { type RequestMetric, requestMetrics } from './requestMetrics.ts';
@@ -93,8 +94,10 @@ export const clusterMetrics = {
   HealthyVoters: 'Count',
   /** Members that still receive the data, and do not vote yet. */
   Learners: 'Count',
-  /** Healthy voters that may still fail before the quorum is lost. It is negative if the quorum is lost. */
+  /** Voters that may still fail, whichever they are, with the links that work. It is negative without a quorum. */
   QuorumMargin: 'Count',
+  /** Directions in which a member has been unable to connect to the peer port of another one that runs. */
+  BrokenLinks: 'Count',
   /** Healthy voters that are missing from the desired capacity. Foreign members do not count as present. */
   MembersMissing: 'Count',
   /** Members whose instance is gone, and that are not removed yet. */
@@ -280,7 +283,8 @@ function membershipValues(members: readonly KnownMember[], wanted: number): Valu
     Voters: listed,
     HealthyVoters: healthy,
     Learners: members.length - listed,
-    QuorumMargin: healthy - quorum(listed),
+    QuorumMargin: assessMembers(members).countMargin(),
+    BrokenLinks: findClosedLinks(members).length,
     MembersMissing: Math.max(0, wanted - voters.filter((member) => member.healthy && !member.foreign).length),
   };
 }

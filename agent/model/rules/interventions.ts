@@ -14,6 +14,7 @@ export type Move =
   | 'slowLeader'
   | 'unexplainedSlowLeader'
   | 'betterLeader'
+  | 'unreachedLeader'
   | 'wrongData'
   | 'damagedLeader'
   | 'takeover';
@@ -85,6 +86,11 @@ const brakes = {
     waitsMs: backOff.map((ms) => Math.max(ms, betweenMovesMs)),
     countsAttempts: true,
   },
+  /**
+   * Without pre-vote, a member that returns can depose the new leader. The waits begin later than those of `betterLeader`,
+   * so that they never keep a leader which that move has chosen just before its link broke again.
+   */
+  unreachedLeader: { counts: ['unreachedLeader'], of: 'cluster', waitsMs: [0, ...backOff], countsAttempts: true },
   /** Such a member cannot be replaced before it has handed over, so this does not back off. */
   unsoundLeader: { counts: ['wrongData', 'damagedLeader'], of: 'member', waitsMs: [betweenMovesMs] },
   /** Each move renews all leases, so that long ones would never expire. The item `leadership` has the times. */
@@ -140,6 +146,11 @@ const rules: Readonly<Record<Intervention, Rule>> = {
     brake: brakes.unexplainedSlowLeader,
   },
   betterLeader: { does: 'move the leadership to a preferred member', inPause: 'stops', brake: brakes.betterLeader },
+  unreachedLeader: {
+    does: 'move the leadership to a member that more voters reach',
+    inPause: 'stops',
+    brake: brakes.unreachedLeader,
+  },
   wrongData: { does: 'move the leadership from differing data', inPause: 'runs', brake: brakes.unsoundLeader },
   damagedLeader: { does: 'move the leadership from a damaged member', inPause: 'runs', brake: brakes.unsoundLeader },
   takeover: { does: 'take over the leadership', inPause: 'runs', brake: brakes.takeover },

@@ -1,7 +1,6 @@
 /** The members of a running cluster: etcd's list, their health, and the state of their instances. */
 import type { AgentFault } from '../record/presence.ts';
 import type { Diagnosis } from './diagnosis.ts';
-import { quorum } from './membership.ts';
 import type { PeerReport } from './peerLinks.ts';
 
 /** Its report on its peers is from the current note of its agent, or from the reader's own probes. */
@@ -76,17 +75,4 @@ export function describeRemoval(memberId: string, members: readonly KnownMember[
 /** Returns the members that this cluster started, which its groups account for. */
 export function selectOwnMembers(members: readonly KnownMember[]): readonly KnownMember[] {
   return members.filter(({ foreign }) => !foreign);
-}
-
-/** Returns whether the other voters are a quorum without this member. */
-export function canPause(
-  id: string | null,
-  members: readonly Pick<KnownMember, 'id' | 'isLearner' | 'healthy'>[],
-): boolean {
-  const voters = members.filter(({ isLearner }) => !isLearner);
-  return voters.filter((voter) => voter.healthy && voter.id !== id).length >= quorum(voters.length);
-}
-
-export function toMemberStates(members: readonly KnownMember[]) {
-  return members.map(({ id, healthy, isLearner }) => ({ name: id, healthy, learner: isLearner }));
 }

@@ -8,8 +8,9 @@ import { fastRoundTripMs } from '../reports/latency.ts';
 import { compareVersions } from '../versions/versions.ts';
 import { type Diagnosis, isSick } from './diagnosis.ts';
 import type { Move } from './interventions.ts';
-import { type KnownMember, nameMember, toMemberStates } from './knownMembers.ts';
-import { quorum } from './membership.ts';
+import { type KnownMember, nameMember } from './knownMembers.ts';
+import { canPause } from './memberSafety.ts';
+import { countMissingLinks, findClosedLinks } from './peerLinks.ts';
 import {
   chooseSuccessors,
   findLeaderRegion,
@@ -62,7 +63,26 @@ export const awayAllowedMs = 30_000;
 export function decideLeadership(facts: LeadershipFacts): LeadershipDecision {
   const own = facts.members.find(({ id }) => id === facts.ownId);
   if (own === undefined) return stay('this member is not listed');
-  return hasBeenSlow(facts) ? decideForSlowLeader(facts, own) : decideForWrongLeader(facts, own);
+  const decision = hasBeenSlow(facts) ? decideForSlowLeader(facts, own) : decideForWrongLeader(facts, own);
+  // The move away from an unfit leader also chooses by the links.
+  const isLeaving = isUnfitToLead(facts, own) && (decision.action === 'move' || decision.away);
+  return isLeaving ? decision : (decideForUnreachedLeader(facts, own) ?? decision);
+}
+
+/**
+ * Moves the leadership to a member that more voters reach; null if there is none. etcd also hands over to a member that
+ * cannot be dialled, so only the probes show who is better.
+ */
+function decideForUnreachedLeader(facts: LeadershipFacts, own: KnownMember): LeadershipDecision | null {
+  const { members, version, sinceMoveMs } = facts;
+  if (compareVersions(version, moveLeaderFrom) < 0) return null;
+  const cutOff = findClosedLinks(members).flatMap(({ from, to }) => (to === own && !from.isLearner ? from : []));
+  const isReachedByMore = (member: KnownMember): boolean => countMissingLinks(member, members) < cutOff.length;
+  const to = chooseSuccessors('unreachedLeader', { ...facts, leaderId: own.id }, isReachedByMore);
+  if (to.length === 0) return null;
+  const reason = `${cutOff.map(nameMember).join(', ')} cannot connect to the peer port of the leader, ${nameMember(own)}`;
+  if (sinceMoveMs < slowAllowedMs) return stay(reason);
+  return { action: 'move', to, reason, relieve: false, move: 'unreachedLeader' };
 }
 
 /** Returns null if the leader's data is sound. An agent that finds damage in its log relieves it (damagedLeader.ts). */
@@ -114,7 +134,6 @@ function decideForWrongLeader(facts: LeadershipFacts, own: KnownMember): Leaders
   const preferred = findLeaderRegion(members);
   const isAway = preferred !== null && own.region !== null && own.region !== preferred;
   if (!isAway && own.relieved !== true && !own.differs) return stay('the leadership needs no change');
-  const voters = members.filter(({ isLearner }) => !isLearner);
   const move = nameUnsoundMove(facts, own) ?? 'betterLeader';
   const merit = findQuorumRegion(members) === null ? 'is the home region' : 'holds the quorum';
   const why = {
@@ -129,8 +148,7 @@ function decideForWrongLeader(facts: LeadershipFacts, own: KnownMember): Leaders
     { ...facts, leaderId: own.id },
     ({ region }) => own.differs || own.relieved || region === preferred,
   );
-  const healthy = toMemberStates(voters).filter((voter) => voter.healthy).length;
-  if (better.length === 0 || healthy < quorum(voters.length)) return stay(`${why}: no preferred member can lead now`);
+  if (better.length === 0 || !canPause(null, members)) return stay(`${why}: no preferred member can lead now`);
   if (compareVersions(version, moveLeaderFrom) < 0)
     return stay(`${why}, and etcd ${version} cannot move the leadership`);
   if (awayForMs < awayAllowedMs) return { action: 'stay', reason: why, away: true };

@@ -101,27 +101,3 @@ export function countMissingLinks(to: LinkedMember, members: readonly LinkedMemb
   };
   return members.filter((from) => from.id !== to.id && !from.isLearner && isMissing(from)).length;
 }
-
-/** A voter that serves. */
-export interface LinkedVoter {
-  readonly id: string;
-  readonly region: string;
-  /** Ids of the voters with which its etcd has no connection. */
-  readonly unconnectedPeers?: readonly string[] | undefined;
-}
-
-/**
- * Returns the pairs of voters in different regions that have no connection. Both must report that: the report of one
- * alone can be from the seconds in which the other restarted.
- */
-export function findBrokenLinks<Voter extends LinkedVoter>(
-  voters: readonly Voter[],
-): readonly (readonly [Voter, Voter])[] {
-  const lacks = (one: Voter, other: Voter): boolean => one.unconnectedPeers?.includes(other.id) ?? false;
-  return voters.flatMap((one, at) =>
-    voters
-      .slice(at + 1)
-      .filter((other) => one.region !== other.region && lacks(one, other) && lacks(other, one))
-      .map((other) => [one, other] as const),
-  );
-}

@@ -57,7 +57,7 @@ function isFailing({ unanswered, answers }: ProbeHistory, nowMs: number): boolea
 }
 
 /** Returns null if the state is unknown. */
-export function judgePort(history: ProbeHistory, nowMs: number): PortState | null {
+function judgePort(history: ProbeHistory, nowMs: number): PortState | null {
   const { sentAtMs, unanswered, answers } = history;
   // An agent that has stood still has sent no further probes.
   if (unanswered && nowMs - unanswered.sinceMs >= closedAfterMs && sentAtMs - unanswered.sinceMs >= probeTimeoutMs)

@@ -1,11 +1,13 @@
 /**
  * Chooses who should lead. `occasions` lists all that moves the leadership, and duties/leadership/handOver.ts sends
- * each request. Pure.
+ * each request. Followers forward lease renewals to the leader's peer port, so its links come before all that is only a
+ * preference. A move by choice never goes to a member that fewer voters reach, and therefore none undoes another. Pure.
  */
 import { compareVersions } from '../versions/versions.ts';
-import { isSick } from './diagnosis.ts';
+import { isCrawling, isSick } from './diagnosis.ts';
 import { type KnownMember, nameMember } from './knownMembers.ts';
 import { quorum } from './membership.ts';
+import { countMissingLinks } from './peerLinks.ts';
 
 /**
  * First version with the MoveLeader call (CHANGELOG-3.3). Before, the order of an upgrade returns the leadership to the
@@ -16,11 +18,14 @@ export const moveLeaderFrom = '3.3.0';
 type Quality = (member: KnownMember) => boolean;
 
 const isHealthy: Quality = ({ healthy }) => healthy;
+/** The link that is to be avoided can also hide a member from the leader's agent. */
+const isServing: Quality = ({ healthy, reportsServing }) => healthy || reportsServing === true;
 const hasAgent: Quality = ({ foreign }) => !foreign;
 const isNotSilent: Quality = ({ agentFault }) => agentFault !== 'silent';
 const reachesAws: Quality = ({ agentFault }) => agentFault === undefined;
 const isNotRelieved: Quality = ({ relieved }) => !relieved;
 const isNotSick: Quality = ({ diagnosis }) => !isSick(diagnosis);
+const isNotCrawling: Quality = ({ diagnosis }) => !isCrawling(diagnosis);
 /** The archive is made from the leader's log. */
 const hasSoundLog: Quality = ({ diagnosis }) => diagnosis?.condition !== 'damaged';
 
@@ -36,6 +41,8 @@ const occasions = {
   wrongData: [isHealthy, hasAgent, isNotSilent],
   /** The leader's log is damaged (leadership.ts). The archive cannot wait until a member is no longer relieved. */
   damagedLeader: [isHealthy, hasAgent, reachesAws, isNotSick, hasSoundLog],
+  /** A voter cannot connect to the leader (leadership.ts). Leases that expire are worse than a slow disk. */
+  unreachedLeader: [isServing, hasAgent, isNotSilent, isNotCrawling, hasSoundLog],
   /** The leader was relieved, or is outside the region of `findLeaderRegion` (leadership.ts). */
   betterLeader: [isHealthy, hasAgent, reachesAws, isNotSick, hasSoundLog, isNotRelieved],
   /** A follower's agent takes the leadership, because the leader's agent does no duties (takeover.ts). */
@@ -43,6 +50,11 @@ const occasions = {
   /** AdoptCluster moves it to the side that stays (adoptionSteps.ts). Old members have no agent. */
   adoption: [isHealthy],
 } as const satisfies Record<string, readonly Quality[]>;
+
+type Occasion = keyof typeof occasions;
+
+/** The leader is about to stop, or to be replaced. Its own links are then no measure for those of its successor. */
+const departures: readonly Occasion[] = ['restart', 'termination', 'wrongData', 'adoption'];
 
 /** The most important first. */
 const preferences: readonly Quality[] = [
@@ -68,17 +80,26 @@ export interface SuccessionFacts {
  * @param isCandidate limits the choice
  */
 export function chooseSuccessors(
-  occasion: keyof typeof occasions,
+  occasion: Occasion,
   { members, leaderId, drained }: SuccessionFacts,
   isCandidate: Quality = () => true,
 ): readonly KnownMember[] {
   const mayLead: Quality = ({ id, name, isLearner, differs }) =>
     id !== leaderId && name !== drained && !isLearner && !differs;
-  const required = [mayLead, isCandidate, ...occasions[occasion]];
-  const able = members.filter((member) => required.every((holdsFor) => holdsFor(member)));
+  const countMissing = (member: KnownMember): number => countMissingLinks(member, members);
+  const leader = members.find(({ id }) => id === leaderId);
+  const isReachedAsWell: Quality = (member) =>
+    leader === undefined || departures.includes(occasion) || countMissing(member) <= countMissing(leader);
+  const required = [mayLead, isCandidate, isReachedAsWell, ...occasions[occasion]];
+  const able = prefer(
+    members.filter((member) => required.every((holdsFor) => holdsFor(member))),
+    isServing,
+  );
+  const fewestMissing = Math.min(...able.map(countMissing));
+  const isReachedBest: Quality = (member) => countMissing(member) === fewestMissing;
   const leading = findLeaderRegion(members);
   const isInLeaderRegion: Quality = ({ region }) => region !== null && region === leading;
-  return [...preferences, isInLeaderRegion].reduce(prefer, able);
+  return [isReachedBest, ...preferences, isInLeaderRegion].reduce(prefer, able);
 }
 
 /** Returns the members that match; all if none does. */

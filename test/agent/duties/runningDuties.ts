@@ -140,7 +140,14 @@ export function runningDuties(more: object = {}) {
       member: { id: 'id-i-1', isLeader: world.leader === 'i-1', leaderId: `id-${world.leader}`, members: [] },
     }),
     readClusterView: async () => (world.hasView ? { state: state() } : { state: null, reason: world.reason }),
-    describe: async () => ({ phase: 'running', etcd: { crashes: 0 }, member: null, database: null, latency: null }),
+    describe: async () => ({
+      phase: 'running',
+      etcd: { crashes: 0 },
+      recentCrashes: { etcd: null, agent: null },
+      member: null,
+      database: null,
+      latency: null,
+    }),
     dns: {
       async reconcile({ members, paused }: ReconcileFacts) {
         note(paused ? 'lasting names' : 'dns', ...members.filter(({ healthy }) => healthy).map(({ name }) => name));
@@ -166,8 +173,10 @@ export function runningDuties(more: object = {}) {
       renew: noted('renew'),
       refresh: noted('transport'),
       isStale: () => false,
+      state: none,
       problems: (): object[] => [],
     },
+    probes: { round: () => {}, peerPorts: () => undefined },
     backups: { round: noted('backup') },
     fence: { mustStop: async () => false, isReplaced: () => false, noteForOthers: () => undefined },
     dormancy: { isStored: () => false },

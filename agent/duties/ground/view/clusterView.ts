@@ -3,7 +3,7 @@
 import { isAt, listClientAddresses } from '#model/dns/addresses.ts';
 import type { AdoptionRecord } from '#model/record/adoption.ts';
 import type { ClusterSettings } from '#model/record/clusterSettings.ts';
-import { findAgentFault } from '#model/record/presence.ts';
+import { findAgentFault, judgeOwnReport } from '#model/record/presence.ts';
 import type { OutsideMembers } from '#model/record/record.ts';
 import type { TransportMode } from '#model/record/start.ts';
 import { getReasonCode, type ReasonCode } from '#model/reports/reasons.ts';
@@ -105,12 +105,16 @@ const incumbentAfterMs = 60_000;
 /** Longer than an election, and than a disk that does not answer for a moment. */
 const leaderlessMs = 60_000;
 
-/** @param transport returns the last known transport of the cluster */
+/**
+ * @param transport returns the last known transport of the cluster
+ * @param ownPeerPorts returns the results of this agent's probes
+ */
 export function createClusterView(
   basics: AgentBasics,
   readRegions: ReadRegions,
   turns: Pick<MembershipTurns, 'state'>,
   transport: () => TransportMode,
+  ownPeerPorts: () => KnownMember['peerPorts'] = () => undefined,
 ): ReadClusterView {
   const { identity, record, etcd, clock } = basics;
   const confirmations = createConfirmations(clock.monotonicMs);
@@ -138,16 +142,24 @@ export function createClusterView(
 
   /** Only the agents of other members are judged. */
   async function readAgentNote(instanceId: string | null): Promise<Partial<KnownMember>> {
-    if (instanceId === null || instanceId === identity.instanceId) return {};
+    if (instanceId === null) return {};
+    if (instanceId === identity.instanceId) {
+      const peerPorts = ownPeerPorts();
+      return peerPorts ? { peerPorts } : {};
+    }
     const presence = await record.readPresence(instanceId);
     const agentFault = findAgentFault(presence, clock.awsMs());
     if (agentFault === 'silent') return { agentFault };
-    const { diagnosis, roundTripMs, unconnectedPeers } = presence ?? {};
+    const { diagnosis, roundTripMs, unconnectedPeers, peerPorts, certifiedNames } = presence ?? {};
+    const reportsServing = presence && judgeOwnReport(presence);
     return {
       ...(agentFault && { agentFault }),
       ...(diagnosis && { diagnosis }),
       ...(roundTripMs !== undefined && { roundTripMs }),
       ...(unconnectedPeers && { unconnectedPeers }),
+      ...(peerPorts && { peerPorts }),
+      ...(certifiedNames && { certifiedNames }),
+      ...(reportsServing !== null && { reportsServing }),
     };
   }
 

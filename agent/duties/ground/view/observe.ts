@@ -22,6 +22,8 @@ export interface Observation {
   readonly seesNoLeader?: boolean;
   /** Of this member, in its own list. Absent if it does not answer. */
   readonly peerUrls?: readonly string[];
+  /** Its own list. Absent if it does not answer. */
+  readonly listed?: MemberList['members'];
   readonly member: Description['member'];
   readonly database: Description['database'];
 }
@@ -94,6 +96,7 @@ export async function observe(
     },
     seesNoLeader: raftStatus !== null && leaderId === null,
     ...(own && { peerUrls: own.peerUrls }),
+    ...(list && { listed: list.members }),
     member: list === null ? null : describeMember(list, own?.id ?? null, leaderId, clusterVersion),
     database,
   };

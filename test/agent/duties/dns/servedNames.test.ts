@@ -22,3 +22,12 @@ test('a certificate is read until it has all names, and a failed handshake keeps
   expect(await read(null, 3_600_000)).toEqual([4, 4]);
   expect(await read([domain])).toEqual([1, 5]);
 });
+
+test("the note of a member's agent stands in for a certificate that cannot be read", async () => {
+  const servedNames = createServedNames({ monotonicMs: () => 0 }, async () => null);
+  const member = { name: 'i-1', address: '10.0.0.1', healthy: true, learner: false, region: null };
+  const members = [{ ...member, notedNames: ['etcd.etcd.internal'] }];
+  expect(await servedNames({ members, transport: 'tls', securePort: 2379 }, 'etcd.etcd.internal.')).toMatchObject([
+    { certified: ['etcd.etcd.internal.'] },
+  ]);
+});

@@ -46,7 +46,11 @@ export function slowRoute53(dnsDelayMs = 20_000) {
       settings: world.settings,
       adoption: world.adoption,
       members: [1, 2, 3].map((host) =>
-        knownMember(nameOf(host), { peerUrls: [`http://10.0.0.${host}:2380`], healthy: !world.down.includes(host) }),
+        knownMember(nameOf(host), {
+          peerUrls: [`http://10.0.0.${host}:2380`],
+          healthy: !world.down.includes(host),
+          reportsServing: !world.down.includes(host),
+        }),
       ),
       instances: [],
       regions: [{ region: 'r', group: null }],

@@ -95,6 +95,7 @@ describe('a cluster', () => {
       HealthyVoters: 3,
       Learners: 0,
       QuorumMargin: 1,
+      BrokenLinks: 0,
       MembersMissing: 0,
       DeadMembers: 0,
       LateNewMembers: 0,
@@ -117,11 +118,18 @@ describe('a cluster', () => {
     const members = Array.from({ length: wanted }, (_, index) => member(index + 1, { healthy: index >= silent }));
     return { wanted, members };
   };
+  const withClosed = (...directions: readonly string[]) => {
+    const listPorts = (from: number) =>
+      [1, 2, 3].map((to) => [member(to).id, directions.includes(`${from}${to}`) ? 'closed' : 'open'] as const);
+    return { members: [1, 2, 3].map((from) => member(from, { peerPorts: Object.fromEntries(listPorts(from)) })) };
+  };
   const fourth = (more: Partial<KnownMember>) => ({ members: [...(three.members ?? []), member(4, more)] });
   const freed = { cluster: 'etcd', item: 'lock', token: 3 } as const;
   const takenAt = '2026-01-01T00:58:30Z';
   test.each<[string, Partial<ClusterMetricFacts>, object]>([
     ['with one of three down', down(3, 1), { Voters: 3, HealthyVoters: 2, QuorumMargin: 0, MembersMissing: 1 }],
+    ['with a link that is closed in one direction', withClosed('23'), { QuorumMargin: 1, BrokenLinks: 1 }],
+    ['with a link that is cut', withClosed('23', '32'), { HealthyVoters: 3, QuorumMargin: 0, BrokenLinks: 2 }],
     ['with two of five down', down(5, 2), { HealthyVoters: 3, QuorumMargin: 0, MembersMissing: 2 }],
     ['with an unstarted voter', fourth({ name: '', healthy: false }), { Voters: 4, HealthyVoters: 3, QuorumMargin: 0 }],
     ['with a learner, which does not count', fourth({ isLearner: true }), { Voters: 3, Learners: 1, QuorumMargin: 1 }],
@@ -178,7 +186,7 @@ describe('a cluster', () => {
       versions: [],
     };
     const values = Object.keys(clusterValues({ ...three, ...unknown }));
-    expect(values.join()).toBe('MembersWanted,Voters,HealthyVoters,Learners,QuorumMargin,MembersMissing');
+    expect(values.join()).toBe('MembersWanted,Voters,HealthyVoters,Learners,QuorumMargin,BrokenLinks,MembersMissing');
   });
 });
 
