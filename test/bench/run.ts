@@ -15,6 +15,7 @@ import { reportBackupSize } from './backupSize.ts';
 import { bootBare } from './bare.ts';
 import { reportCalls } from './calls.ts';
 import { reportBackups, reportGrowth } from './growth.ts';
+import { reportIdleAgents } from './idle.ts';
 import { reportLarge, stepNames, usualSteps } from './large/index.ts';
 import { reportLatencyOfClients } from './latency.ts';
 import { reportLeases } from './leases.ts';
@@ -86,6 +87,7 @@ const usage = `Usage: npm run bench -- [--etcd X.Y.Z] [--rounds N] [--memory-min
   revoked  only on request: a new connection with 0, 100 and 10,000 revoked certificates
   growth   CPU time and memory of status, backups, a restore and the agent, at --factors (1,10) times the usual number of
            archived objects, keys, past commands, executions, users, clients, leases and watchers; backups for --days (7,365)
+  idle     only on request: the CPU time of idle agents for --seconds, beside the previous release or PREVIOUS_RELEASE
   calls    only on request: the agents' calls to AWS in the simulation, when idle and after the loss of a zone
   large    only on request: a bulk load of each of --sizes (1000), and then these --steps, beside etcd's own tools:
            ${stepNames.join()} (all but latency)
@@ -139,6 +141,7 @@ async function reportMainJobs(only: readonly string[]): Promise<void> {
   if (only.includes('boot')) await reportBoot(comparison, version, Number(values.members));
   if (only.includes('upgrade')) for (const way of upgrades()) await reportUpgrade(comparison, way);
   if (only.includes('migrate')) await reportRegionChange(comparison, version, 25);
+  if (only.includes('idle')) await reportIdleAgents(version, Number(values.members), Number(values.seconds));
   if (only.includes('three')) await reportThreeRegions(comparison.rounds, version, 25);
 }
 
