@@ -104,6 +104,13 @@ function rows({ cluster, members, auth }: Settings): readonly Row[] {
       ...whenZeroOrStopped(of('HasLeader', 'Maximum')),
     },
     {
+      id: 'BrokenLink',
+      problem: 'a member cannot connect to another one',
+      heading: 'broken-link',
+      metric: of('BrokenLinks', 'Minimum'),
+      periods: 2,
+    },
+    {
       id: 'MemberMissing',
       problem: 'fewer healthy members than expected for 10 minutes',
       heading: 'member-missing',

@@ -7,7 +7,6 @@ import type { Problem } from '#model/reports/problems.ts';
 import { listHealthReasons } from '#model/reports/reasons.ts';
 import { quorum } from '#model/rules/membership.ts';
 import type { Description } from '../../../agent/protocol.ts';
-import { findLinkProblems } from '../../../tasks/shared/decide/brokenLinks.ts';
 import { describeLost } from '../../../tasks/shared/decide/strength.ts';
 import { awaitsAdoption, ofAdoption } from './adoption.ts';
 import { type Found, once, reportedBy, withRestoreTest } from './agentProblems.ts';
@@ -30,6 +29,7 @@ import { dnsProblems } from './dns.ts';
 import { type InstanceFacts, isUnread, type StatusFacts } from './facts.ts';
 import { describeHalt } from './halt.ts';
 import { findHostProblems, findUncheckedInstances, isOutsideGroup } from './hosts.ts';
+import { findLinkProblems, withoutCutOffMembers } from './links.ts';
 import { findRegionProblems } from './lostRegions.ts';
 import { listAbsent, withAdviceToStop } from './lostUnderLock.ts';
 import { findOpenAccess } from './openAccess.ts';
@@ -72,22 +72,23 @@ function symptomsOf(facts: StatusFacts): readonly Symptom[] {
   // No instance is a member, so nothing else can be checked.
   if (awaitsAdoption(facts))
     return [...adoption, ...reported, ...once(facts.group.instances.flatMap(notReached)), ...ofLock(facts)];
+  const connected = withoutCutOffMembers(facts.group);
   return [
     ...adoption,
     ...ofRecord(facts),
     ...unread,
     ...findRegionProblems(facts),
-    ...findLinkProblems(facts.group.instances),
+    ...findLinkProblems(facts.group),
     ...withUserTrust(fromAgents, facts.userTrust),
     ...faultsOfAll(descriptions).filter(({ heading }) => reported.every((one) => one.heading !== heading)),
     // A recovery terminates the instances that do not answer.
     ...(operating(facts) && facts.lock?.purpose === 'RecoverCluster'
       ? []
       : findHostProblems(facts, mayHaveQuorum(facts))),
-    ...ofSickMembers(facts.group),
+    ...ofSickMembers(connected),
     ...ofCluster(facts),
     ...once(facts.group.instances.flatMap(notReached)),
-    ...facts.group.instances.flatMap(ofInstance),
+    ...connected.instances.flatMap(ofInstance),
     ...ofDatabases(descriptions),
     ...ofGroup(facts),
     ...ofLock(facts),

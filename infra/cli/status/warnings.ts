@@ -12,6 +12,7 @@ import type { StatusFacts, Warning } from './facts.ts';
 import { warnOfHosts } from './hosts.ts';
 import { warnOfInterventions } from './interventions.ts';
 import { warnOfLargeLog } from './largeLog.ts';
+import { warnOfLinks } from './links.ts';
 import { warnOfGivenUpRegions } from './lostRegions.ts';
 import { warnOfLoss } from './lostUnderLock.ts';
 import { warnOfSlowMembers } from './sickMembers.ts';
@@ -21,6 +22,7 @@ import { recommendUpkeep } from './upkeepWarnings.ts';
 
 export function warningsOf(facts: StatusFacts): readonly Warning[] {
   return [
+    ...warnOfLinks(facts),
     ...warnOfLayout(facts),
     ...warnOfGivenUpRegions(facts),
     ...warnOfHosts(facts),

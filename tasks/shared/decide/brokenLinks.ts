@@ -1,45 +1,145 @@
-/** Reports the members in different regions that serve, but have no connection to each other. Pure. */
+/** Names the links between members that are broken, with their effect and what to check. Pure. */
 import type { Problem } from '#model/reports/problems.ts';
-import { findBrokenLinks, type LinkedVoter } from '#model/rules/peerLinks.ts';
+import { isSick } from '#model/rules/diagnosis.ts';
+import { type ClosedLink, findClosedLinks, type LinkedMember } from '#model/rules/peerLinks.ts';
 import { regionOfZone } from '#model/rules/regions.ts';
+import { compareVersions } from '#model/versions/versions.ts';
 import type { Description } from '../../../agent/protocol.ts';
+import { listCurrentMembers, type SeenInstance } from './clusterPicture.ts';
 
-type NamedVoter = LinkedVoter & { readonly instanceId: string };
-export type BrokenLink = readonly [NamedVoter, NamedVoter];
+/** One direction in which a member cannot connect to the peer port of another. An entry of `status --json`. */
+export interface BrokenLink {
+  /** Both are names of members, which are the ids of their instances. */
+  readonly from: string;
+  readonly to: string;
+  /** Whether the other direction is known to work. */
+  readonly isOneWay: boolean;
+  /** Whether a member does not serve because of it, or cannot renew leases. */
+  readonly isHarmful: boolean;
+}
 
-interface PlacedAgent {
-  readonly instanceId: string;
-  readonly zone: string;
+type Instances = readonly Pick<SeenInstance, 'instanceId' | 'zone' | 'agent'>[];
+
+interface End extends LinkedMember {
+  readonly name: string;
+  /** Null: unknown. */
+  readonly region: string | null;
   /** Null if it did not answer. */
   readonly agent: Description | null;
 }
 
-/** Returns none in two regions, where a broken link cuts members off, which their agents report. */
-export function listBrokenLinks(instances: readonly PlacedAgent[]): readonly BrokenLink[] {
-  const serving = instances.flatMap(({ instanceId, zone, agent }) => {
-    const [id, region] = [agent?.member?.id, regionOfZone(zone)];
-    if (!agent?.answersReads || id == null || region === null) return [];
-    return { instanceId, id, region, unconnectedPeers: agent.unconnectedPeers };
-  });
-  const regions = new Set(instances.map(({ zone }) => regionOfZone(zone)));
-  return regions.size < 3 ? [] : findBrokenLinks(serving);
+interface JudgedLink extends ClosedLink<End> {
+  /** The ends that do not serve because of it. */
+  readonly cutOff: readonly End[];
+  readonly breaksLeases: boolean;
 }
 
-/** Returns one problem for each pair of regions. */
-export function findLinkProblems(instances: readonly PlacedAgent[]): readonly Problem[] {
-  const links = listBrokenLinks(instances);
-  const nameRegions = (link: BrokenLink): string =>
-    link
-      .map(({ region }) => region)
-      .sort()
-      .join(' and ');
-  return [...new Set(links.map(nameRegions))].map((regions) => {
-    const pairs = links
-      .filter((link) => nameRegions(link) === regions)
-      .map(([one, other]) => `${one.instanceId} and ${other.instanceId}`);
-    return {
-      text: `the link between ${regions} is broken: there is no connection between ${pairs.join(', or between ')}. The members serve, but the quorum needs that link if the third region fails. Check the peering connection, the routes and the network ACLs for port 2380`,
-      heading: 'regions-not-connected',
-    };
+/** The v2 API renews a TTL through raft. */
+const leasesFrom = '3.0.0';
+
+function listEnds(instances: Instances): readonly End[] {
+  const listed = listCurrentMembers(instances) ?? instances.flatMap(({ agent }) => agent?.member?.members ?? []);
+  return listed
+    .filter(({ id, name }, at) => name !== '' && listed.findIndex((one) => one.id === id) === at)
+    .map(({ id, name }) => {
+      const { zone = '', agent = null } = instances.find(({ instanceId }) => instanceId === name) ?? {};
+      const unconnectedPeers = agent?.answersReads ? agent.unconnectedPeers : undefined;
+      return { id, name, region: regionOfZone(zone), agent, unconnectedPeers, peerPorts: agent?.peerPorts };
+    });
+}
+
+function judgeLinks(instances: Instances): readonly JudgedLink[] {
+  const serving = instances.find(({ agent }) => agent?.answersReads && agent.member?.leaderId)?.agent;
+  const leaderId = serving?.member?.leaderId;
+  const hasLeases = compareVersions(serving?.etcd.version ?? leasesFrom, leasesFrom) >= 0;
+  const isCutOff = ({ agent }: End, other: End): boolean =>
+    agent !== null && !agent.answersReads && !hasOwnFault(agent) && (leaderId ?? other.id) === other.id;
+  return findClosedLinks(listEnds(instances)).map((link) => {
+    const { from, to } = link;
+    const cutOff = [...(isCutOff(from, to) ? [from] : []), ...(isCutOff(to, from) ? [to] : [])];
+    return { ...link, cutOff, breaksLeases: hasLeases && to.id === leaderId };
   });
+}
+
+function hasOwnFault({ etcd, phase, diagnosis }: Description): boolean {
+  return etcd.pid === null || phase === 'crashLooping' || isSick(diagnosis) || diagnosis?.condition === 'damaged';
+}
+
+const isHarmful = ({ cutOff, breaksLeases }: JudgedLink): boolean => breaksLeases || cutOff.length > 0;
+
+export function listBrokenLinks(instances: Instances): readonly BrokenLink[] {
+  return judgeLinks(instances).map((link) => ({
+    from: link.from.name,
+    to: link.to.name,
+    isOneWay: link.back === 'yes',
+    isHarmful: isHarmful(link),
+  }));
+}
+
+/** Returns the names of the members that have no fault of their own, and do not serve because of a link. */
+export function listCutOffMembers(instances: Instances): readonly string[] {
+  return listNames(judgeLinks(instances).flatMap(({ cutOff }) => cutOff));
+}
+
+/** Returns the links between the same regions as one entry. Only those that harm clients now are problems. */
+export function describeBrokenLinks(instances: Instances): Record<'problems' | 'warnings', readonly Problem[]> {
+  const groups = groupByPlace(judgeLinks(instances));
+  return {
+    problems: groups.filter((links) => links.some(isHarmful)).map(describeLinks),
+    warnings: groups.filter((links) => !links.some(isHarmful)).map(describeLinks),
+  };
+}
+
+/** Returns the links between two of three regions that the quorum needs as soon as the member in the third one stops. */
+export function describeLinksOfQuorum(instances: Instances): readonly string[] {
+  if (new Set(instances.map(({ zone }) => regionOfZone(zone))).size < 3) return [];
+  const isNeeded = ({ from, to, back }: JudgedLink): boolean => back === 'no' && from.region !== to.region;
+  return groupByPlace(judgeLinks(instances).filter(isNeeded)).map((links) => describeLinks(links).text);
+}
+
+type Group = readonly [JudgedLink, ...JudgedLink[]];
+
+function groupByPlace(links: readonly JudgedLink[]): readonly Group[] {
+  const getKey = (link: JudgedLink): string => `${describePlace(link)} ${link.back}`;
+  const firstOnes = links.filter((link, at) => links.findIndex((one) => getKey(one) === getKey(link)) === at);
+  return firstOnes.map((first) => [first, ...links.filter((link) => link !== first && getKey(link) === getKey(first))]);
+}
+
+function describePlace({ from, to, back }: JudgedLink): string {
+  if (from.region === null || to.region === null) return 'a link between members';
+  if (from.region === to.region) return `a link in ${from.region}`;
+  if (back === 'no') return `the link between ${[from.region, to.region].sort().join(' and ')}`;
+  return `the link from ${from.region} to ${to.region}`;
+}
+
+function describeLinks(links: Group): Problem {
+  const [first] = links;
+  const { from, to } = first;
+  const parts = from.region !== null && from.region === to.region ? '' : 'the peering connection, the routes, ';
+  const sentences = [
+    `${describePlace(first)} is broken${first.back === 'yes' ? ' in one direction' : ''}: ${describeEnds(links)}`,
+    describeEffect(links),
+    `Check ${parts}the security groups and the network ACLs for port 2380, and replace no instance`,
+  ];
+  return { text: sentences.join('. '), heading: 'broken-link' };
+}
+
+function describeEnds(links: Group): string {
+  if (links[0].back !== 'no')
+    return links.map(({ from, to }) => `${from.name} cannot connect to ${to.name}`).join(', and ');
+  const pairs = new Set(links.map(({ from, to }) => [from.name, to.name].sort().join(' and ')));
+  return `there is no connection in either direction between ${[...pairs].join(', or between ')}`;
+}
+
+function describeEffect(links: Group): string {
+  const cutOff = listNames(links.flatMap((link) => link.cutOff));
+  if (cutOff.length > 0) return `That is why clients get no answer from ${cutOff.join(', ')}`;
+  const toLeader = links.filter(({ breaksLeases }) => breaksLeases);
+  const [leader] = listNames(toLeader.map(({ to }) => to));
+  if (leader === undefined) return 'Clients are not affected now, but the cluster may need that link after a failure';
+  return `${leader} leads, so leases cannot be renewed through ${listNames(toLeader.map(({ from }) => from)).join(', ')}`;
+}
+
+function listNames(ends: readonly End[]): readonly string[] {
+  return [...new Set(ends.map(({ name }) => name))];
 }

@@ -1,7 +1,7 @@
 /** Problems that prevent operations on running members. Pure. */
 
 import { commonNames } from '#model/security/certificates.ts';
-import { findLinkProblems } from './brokenLinks.ts';
+import { describeLinksOfQuorum } from './brokenLinks.ts';
 import { type ClusterFacts, type MemberSurvey, toReports } from './clusterFacts.ts';
 import { capacityProblems, instanceProblems, listStayingInAllGroups } from './group.ts';
 import { lockProblems } from './lock.ts';
@@ -77,7 +77,7 @@ export function linkProblems(surveys: readonly MemberSurvey[]): readonly string[
   const agents = toReports(surveys).flatMap(({ instanceId, description }) =>
     description === null ? [] : { instanceId, zone: description.zone, agent: description },
   );
-  return findLinkProblems(agents).map(({ text }) => text);
+  return describeLinksOfQuorum(agents);
 }
 
 /**

@@ -110,13 +110,13 @@ async function awaitStatus(problems: readonly string[], survived: readonly strin
   );
 }
 
-test('a broken link between the regions of the followers is a problem while all members serve', async () => {
+test('a broken link between the regions of the followers lowers what the cluster survives, and is no problem', async () => {
   await awaitStatus([], threeTestRegions);
   // That is the home region, unless a busy machine has made its member too slow to lead.
   const leading = await eventually('a leader', () => leadingRegion(cluster));
   const [one = '', other = ''] = threeTestRegions.filter((region) => region !== leading);
   const heal = await cutBetween(cluster, one, other);
-  await awaitStatus(['regions-not-connected'], [one, other]).finally(heal);
+  await awaitStatus([], [one, other]).finally(heal);
   await awaitStatus([], threeTestRegions);
 }, 600_000);
 

@@ -16,6 +16,7 @@ const rows: readonly Row[] = [
   ['ArchiveLate', 'ArchiveBehind', 59, 60, 1],
   ['ArchiveUnknown', 'ArchiveBehind', 0, [], 3],
   ['AuthNotEnforced', 'AuthNotEnforced', 0, [0, 1], 2],
+  ['BrokenLink', 'BrokenLinks', 0, 1, 2],
   ['CertificatesNotRenewed', 'CertificateLifeLeftPercent', 50, [50, 39], 5],
   ['CertificatesNotRenewed', 'CertificateLifeLeftPercent', [], 39, 5],
   ['ClientCertificateEnds', 'ClientCertificateEnding', [], 1, 1],

@@ -1,6 +1,7 @@
 /** The losses that `status` says a cluster in three regions survives. */
 import { expect, test } from '@jest/globals';
 import type { StatusFacts } from '../../../../infra/cli/status/facts.ts';
+import { warnOfLinks } from '../../../../infra/cli/status/links.ts';
 import { problemsOf } from '../../../../infra/cli/status/problems.ts';
 import { describeSurvival, judgeSurvival, warnOfLayout } from '../../../../infra/cli/status/survival.ts';
 import { changeAgents, inRegions, regionNames } from './inRegions.ts';
@@ -47,21 +48,20 @@ test('after a region is given up, the losses of the two others are still judged'
 test.each([
   [[1, 1, 1], { 2: ['3'], 3: ['2'] }, 0],
   [[2, 2, 1], { 3: ['5'], 4: ['5'], 5: ['3', '4'] }, 1],
-])('in %j, a broken link between the far regions is a problem before the home fails', (layout, lacking, members) => {
+])('in %j, a broken link between the far regions is a warning before the home fails', (layout, lacking, members) => {
   const changes = Object.entries(lacking).map(([number, unconnectedPeers]) => [number, { unconnectedPeers }]);
   const facts = changeAgents(inRegions(layout), Object.fromEntries(changes));
-  expect(problemsOf(facts)).toEqual([
-    { text: expect.stringContaining(`${second} and ${third}`), heading: 'regions-not-connected' },
-  ]);
+  expect(problemsOf(facts)).toEqual([]);
+  expect(warnOfLinks(facts)).toMatchObject([{ text: expect.stringContaining(`${second} and ${third}`) }]);
   expect([listSurvived(facts), judgeSurvival(facts)?.members]).toEqual([[second, third], members]);
 });
 
 test('the report of one end alone, or of a member that is down, is no broken link', () => {
   const lacksThird = { unconnectedPeers: ['3'] };
-  expect(problemsOf(changeAgents(inRegions([1, 1, 1]), { 2: lacksThird }))).toEqual([]);
+  expect(warnOfLinks(changeAgents(inRegions([1, 1, 1]), { 2: lacksThird }))).toEqual([]);
   const down = changeAgents(inRegions([1, 1, 1]), {
     2: lacksThird,
     3: { unconnectedPeers: ['2'], answersReads: false },
   });
-  expect(problemsOf(down).map(({ heading }) => heading)).not.toContain('regions-not-connected');
+  expect(warnOfLinks(down)).toEqual([]);
 });
