@@ -95,8 +95,9 @@ export function parseStartOptions(args: readonly string[]): StartOptions {
     fresh: { type: 'boolean' },
   });
   const other = (['regions', 'tls', 'authority-generation'] as const).find((name) => values[name] !== undefined);
-  if (values.legacy !== undefined && (other !== undefined || values.members?.includes('+')))
-    throw refusal(`--legacy and --${other ?? 'regions'} exclude each other: the old cluster has one region and no TLS`);
+  const unfit = values.members?.includes('+') ? `members ${values.members}` : other;
+  if (values.legacy !== undefined && unfit !== undefined)
+    throw refusal(`--legacy and --${unfit} exclude each other: the old cluster has one region and no TLS`);
   const set = parseAssignments(values.set ?? []);
   return {
     ...(values.legacy !== undefined && { legacy: readOption('--legacy', choice([3, 5]), values.legacy) }),

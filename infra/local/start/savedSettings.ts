@@ -69,13 +69,14 @@ export function chooseCluster(
 ): ClusterChoice {
   const saved = options.fresh ? null : savedCluster(folder);
   if (saved === null) return newCluster(options, preferred);
-  refuseChange(folder, '--regions', listMembers(saved).length, options.regions);
+  // Before --regions, which a layout such as 1+1+1 implies.
   refuseChange(
     folder,
     '--members',
     listMembers(saved).join('+'),
     options.members === undefined ? undefined : listMembers(options).join('+'),
   );
+  refuseChange(folder, '--regions', listMembers(saved).length, options.regions);
   refuseChange(folder, '--legacy', saved.legacy ?? 'none', options.legacy);
   refuseChange(folder, '--etcd', saved.etcd, options.etcd);
   refuseOtherTransport(folder, saved.tls, options.tls);
@@ -85,12 +86,13 @@ export function chooseCluster(
 
 function newCluster(options: StartOptions, preferred: Partial<ClusterChoice>): ClusterChoice {
   const { legacy } = options;
+  const etcdSource = options.etcd === undefined ? 'etcdVersion' : '--etcd';
   if (legacy !== undefined) {
     const { members = legacy, etcd = usualOldRelease } = { ...preferred, ...options };
-    return { legacy, members, etcd: oldRelease('--etcd', etcd), tls: false };
+    return { legacy, members, etcd: oldRelease(etcdSource, etcd), tls: false };
   }
   const { etcd = defaults.etcd, tls = true, authorityGeneration } = { ...preferred, ...options };
-  if (tls) refuseWithoutTls(options.etcd === undefined ? 'etcdVersion' : '--etcd', etcd);
+  if (tls) refuseWithoutTls(etcdSource, etcd);
   return { ...layoutOf(options, preferred), etcd, tls, ...(authorityGeneration && { authorityGeneration }) };
 }
 
@@ -150,7 +152,9 @@ function refuseChange(folder: string, option: string, saved: unknown, given: unk
   if (given === undefined || given === saved) return;
   const canResize = option === '--members' && !`${saved}${given}`.includes('+');
   const ways = canResize ? `use --set members=${given} to resize it, ${waysToChange}` : waysToChange;
-  throw new Fault('InvalidInput', `${option} is ${given}, but the cluster in ${folder} has ${saved}: ${ways}`);
+  // The folder does not learn of an upgrade or a migration.
+  const has = option === '--etcd' || `${saved}`.includes('+') ? 'was created with' : 'has';
+  throw new Fault('InvalidInput', `${option} is ${given}, but the cluster in ${folder} ${has} ${saved}: ${ways}`);
 }
 
 function refuseOtherTransport(folder: string, saved: boolean, given: boolean | undefined): void {

@@ -28,6 +28,7 @@ describe('the options of npm start', () => {
   test.each([
     [['--tls', '--no-tls'], '--tls and --no-tls exclude each other'],
     [['--legacy', '4'], "--legacy is '4'; allowed: 3 or 5"],
+    [['--legacy', '3', '--members', '1+1+1'], '--legacy and --members 1+1+1 exclude each other'],
     [['--legacy', '5', '--tls'], '--legacy and --tls exclude each other'],
     [['--members', '4'], "--members is '4'; allowed: 1, 3, 5 or 7"],
     [['--members', '3.0'], "--members is '3.0'; allowed: 1, 3, 5 or 7"],

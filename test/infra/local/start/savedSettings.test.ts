@@ -72,6 +72,8 @@ describe('the cluster of a data folder', () => {
   test.each([
     [['--no-tls'], `--no-tls was given, but the cluster in`],
     [['--members', '1'], '--members is 1, but the cluster in'],
+    [['--members', '1+1+1'], '--members is 1+1+1, but the cluster in'],
+    [['--regions', '3'], '--regions is 3, but the cluster in'],
     [['--etcd', '3.7.4'], '--etcd is 3.7.4, but the cluster in'],
   ])('is not changed by %j', (args, message) => {
     choose();
