@@ -60,8 +60,7 @@ export async function readCluster(execution: string, givingUp?: string): Promise
     ...reports.flatMap(({ description }) => description?.member?.members.map(({ name }) => name) ?? []),
     ...[...logEndRecords.values()].flatMap(({ voters }) => voters),
   ];
-  const advice = lock && adviseToStop(lock);
-  const lockedBy = lockProblems({ lock, holderEnded }).map((problem) => (advice ? `${problem}. ${advice}` : problem));
+  const lockedBy = lockProblems({ lock, holderEnded }, (lock && adviseToStop(lock)) ?? undefined);
   return {
     ...foundInstances,
     cluster: environment('CLUSTER'),

@@ -44,10 +44,7 @@ export function findGivingUpProblems(facts: GivingUpFacts, region: string): Prob
   const reports = toReports(facts.surveys);
   const hasQuorum = (countSpareVoters([...reports, ...facts.leaving]) ?? -1) >= 0;
   return {
-    lasting: [
-      ...lockProblems(facts).map((problem) => `${problem}: abandon that operation first, as status advises`),
-      ...foreignProblems(reports),
-    ],
+    lasting: [...lockProblems(facts, 'First abandon that operation, as status advises'), ...foreignProblems(reports)],
     passing: [
       ...(hasQuorum ? [] : [`the healthy voters outside ${region} are no quorum`, ...healthProblems(reports)]),
       ...listOwedProcesses(facts),

@@ -80,21 +80,33 @@ function whyLockIsRefused(current: LockRecord | null, request: LockRequest): str
   if (replans > 0) return `${execution} has lost the operation lock of cluster ${cluster}`;
   if (redrives > 0) return describeRefusedRedrive(current, execution);
   if (current?.holder === undefined || holderEnded) return null;
-  const { holder, takenAt, purpose, leaseUntilMs = 0 } = current;
+  const { takenAt, leaseUntilMs = 0 } = current;
   const lease = leaseUntilMs < nowMs ? 'its lease has expired, so it may have crashed' : 'its lease is valid';
-  return `${holder} has held the operation lock of cluster ${cluster} since ${takenAt} (${purpose}); ${lease}`;
+  return `${nameHolder(current)} has held the operation lock of cluster ${cluster} since ${takenAt}; ${lease}. ${nextStep}`;
 }
 
-/** Returns a problem if another operation holds the lock, unless it has ended and this one may take over. */
-export function lockProblems({
-  lock,
-  holderEnded,
-}: {
-  readonly lock: LockRecord | null;
-  readonly holderEnded: boolean;
-}): readonly string[] {
+const nextStep = 'Wait until it has ended. If it has halted, run status, which lists the ways out';
+
+/** Returns `execution NAME` for an ARN. The console lists executions by that name. */
+export function nameExecution(holder: string): string {
+  return holder.includes(':execution:') ? `execution ${holder.split(':').at(-1)}` : holder;
+}
+
+/** Returns `RollingUpgrade (execution NAME)`. */
+export function nameHolder({ holder = '', purpose = 'an operation' }: Pick<LockRecord, 'holder' | 'purpose'>): string {
+  return `${purpose} (${nameExecution(holder)})`;
+}
+
+/**
+ * Returns a problem if another operation holds the lock, unless it has ended and this one may take over.
+ * @param advice a sentence without its full stop
+ */
+export function lockProblems(
+  { lock, holderEnded }: { readonly lock: LockRecord | null; readonly holderEnded: boolean },
+  advice: string = nextStep,
+): readonly string[] {
   if (lock?.holder === undefined || holderEnded) return [];
-  return [`${lock.holder} has held the operation lock since ${lock.takenAt} (${lock.purpose})`];
+  return [`${nameHolder(lock)} has held the operation lock since ${lock.takenAt}. ${advice}`];
 }
 
 /** Returns how an operator frees a recovery from the running holder of the lock; null if that is no other operation. */

@@ -1,8 +1,10 @@
 /** The tasks that check whether an operation can start. They change nothing. */
+
 import { beforeEach, expect, test } from '@jest/globals';
 import { beginPause, toPauseRecord } from '#model/record/pause.ts';
 import { planText } from '../../../infra/cli/upgrade/plan.ts';
 import type { TaskName } from '../../../tasks/operations.ts';
+import { nameHolder } from '../../../tasks/shared/decide/lock.ts';
 import { type Agent, setAgents } from '../../fakes/agents.ts';
 import { expiredClientWarning, recordExpiredClient } from '../expiredClient.ts';
 import { changeRecord } from '../regions/decide/regionFacts.ts';
@@ -54,7 +56,7 @@ export function planTests(): void {
 
   test.each(tasks)('%s refuses a cluster that is not created, and a lock in use', async (task) => {
     await created(running, { bootstrap: {} });
-    await fails(plan(task), 'PreflightFailed', `run ClusterBootstrap first; ${running.holder} has held`);
+    await fails(plan(task), 'PreflightFailed', `run ClusterBootstrap first; ${nameHolder(running)} has held`);
   });
 
   test.each(tasks)('%s warns of expired client certificates, and plans also if it cannot read them', async (task) => {
@@ -116,7 +118,7 @@ export function planTests(): void {
   ] as const)('%s abandons without groups and agents, but not a running execution', async (task, planned) => {
     refuse('autoscaling', 'DescribeAutoScalingGroups');
     await created(running, halted);
-    await fails(plan(task, { action: 'abandon' }), 'PreflightFailed', `${running.holder} has held`);
+    await fails(plan(task, { action: 'abandon' }), 'PreflightFailed', `${nameHolder(running)} has held`);
     await created(failed);
     expect(await plan(task, { action: 'abandon' })).toMatchObject(planned);
   });

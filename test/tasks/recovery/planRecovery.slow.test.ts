@@ -96,7 +96,7 @@ function longestMember() {
 const outside = { clusterId: 'c', names: ['old'] };
 test.each<[string, () => unknown]>([
   ['the instances cannot be listed, so members may still run', () => deny('autoscaling')],
-  ['operator has held the operation lock', () => record({ lock: { ...lock, holder: 'operator' } })],
+  ['(operator) has held the operation lock', () => record({ lock: { ...lock, holder: 'operator' } })],
   [
     `${one} may hold newer data, and it is stopped`,
     () => record({ [`started#${one}`]: {} }).then(() => instance(one, 'stopped')),

@@ -36,7 +36,7 @@ describe('the lock', () => {
     expect(await take('one')).toEqual({ token: 1 });
     await expect(take('two')).rejects.toMatchObject({
       name: 'LockHeld',
-      message: expect.stringContaining('one has held the operation lock'),
+      message: expect.stringMatching(/\(one\) has held the operation lock.* run status/),
     });
     expect(await releaseLock({ execution: 'one', token: 1 })).toEqual({ released: true });
     expect(await releaseLock({ execution: 'one', token: 1 })).toEqual({ released: true });

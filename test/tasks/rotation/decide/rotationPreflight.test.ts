@@ -38,7 +38,11 @@ test('a healthy cluster without an operation has no problems', () => {
 describe('a rotation is refused', () => {
   test.each<[string, Partial<PreflightFacts>, string]>([
     ['before the cluster was created', { created: false }, 'is not marked as created'],
-    ['while another operation runs', { lock: held }, 'another has held the operation lock since noon (RollingUpgrade)'],
+    [
+      'while another operation runs',
+      { lock: held },
+      'RollingUpgrade (another) has held the operation lock since noon. Wait until it has ended',
+    ],
     [
       'while members hold different data',
       { reports: [reportOf('i-1', names, { odd: ['i-3'] }), ...reportsOf(names).slice(1)] },

@@ -168,7 +168,7 @@ describe('a preflight', () => {
           purpose: 'RotateInstances',
         }),
       }),
-    ).toContain('another-execution has held the operation lock');
+    ).toContain('(another-execution) has held the operation lock');
     expect(all({ upgrade: partly<ClusterFacts['upgrade']>({ beganAt: 'then' }) })).toContain(
       'the upgrade that started at then has not ended',
     );
