@@ -1,5 +1,6 @@
-/** Compares the options of a resumption or a rollback with those of the halted upgrade. Pure. */
+/** Compares the request of a resumption, a rollback or a new upgrade with the halted upgrade. Pure. */
 
+import { describeStep } from '../../shared/decide/haltSummary.ts';
 import type { CheckedUpgrade, Hop } from '../tasks.ts';
 import type { UpgradeFacts } from './upgradeFacts.ts';
 
@@ -32,4 +33,14 @@ export function warnOfOptions(
       `the upgrade will not pause again, and runs all ${hops.length} remaining hops. To pause after the next one, add "pauseBetweenHops": true`,
     );
   return warnings;
+}
+
+/** Returns a warning for the dry run of a new upgrade that would take over the lock of a halted one. */
+export function warnOfHalt(
+  { lock, holderEnded, upgrade }: Pick<UpgradeFacts, 'lock' | 'holderEnded' | 'upgrade'>,
+  { action, dryRun }: CheckedUpgrade,
+): readonly string[] {
+  if (!dryRun || action !== 'upgrade' || !holderEnded || upgrade === null || upgrade.endedAt !== undefined) return [];
+  const halt = `the upgrade to etcd ${upgrade.to} has halted${describeStep(lock?.step)}`;
+  return [`${halt}. This one takes over its lock, and continues from the releases that the members run now`];
 }

@@ -22,7 +22,7 @@ import {
 } from './hop.ts';
 import { planLadder } from './ladder.ts';
 import { explainLackingReleases, findReleaseSources } from './releaseSources.ts';
-import { warnOfOptions, whyOptionIsRefused } from './resumedOptions.ts';
+import { warnOfHalt, warnOfOptions, whyOptionIsRefused } from './resumedOptions.ts';
 import { listRevivedBy } from './revival.ts';
 import { listInstancesToReplace, type Releases, warnOfUnknownReleases, whyNoRollback } from './rollback.ts';
 import { estimateHops, sumSeconds } from './upgradeDuration.ts';
@@ -65,6 +65,7 @@ export function planUpgrade(
   const from = down?.from ?? [...ladder.versions].sort(compareVersions)[0] ?? to;
   const estimates = estimateHops(hops, { ...facts, ...request, strategy, order, dataBytes: ladder.dataBytes });
   const warnings = [
+    ...warnOfHalt(facts, request),
     ...wanted.warnings,
     ...warnOfOptions(facts, request, hops),
     ...warnOfNewReleases(facts, hops),

@@ -166,3 +166,12 @@ test('a member has finished a hop once it has its release and its flags, and a s
   expect(members.map(([one]) => isDone(one?.survey as Survey))).toEqual([true, false, false, false]);
   expect(repairsSilent).toBe(true);
 });
+
+test('the dry run of a new upgrade mentions the halt', () => {
+  const warningsOf = (holderEnded: boolean, more: Partial<UpgradeRecord> = {}) => {
+    const facts = factsOf(running(from), { releases, lock, holderEnded, upgrade: { ...halted, ...more } });
+    return JSON.stringify(planUpgrade(facts, upgradeInput.read({ to, dryRun: true }), 'etcd'));
+  };
+  expect(warningsOf(true)).toContain(`upgrade to etcd ${to} has halted`);
+  expect(warningsOf(false, { endedAt: 'later' })).not.toContain('halted');
+});
