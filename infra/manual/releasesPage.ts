@@ -35,7 +35,7 @@ const tools = `## Node, the CDK and Linux
 
 ## Ends of support
 
-From six months before one of these days, the daily [check](maintenance.md#what-is-pending) reports it, \`status\` shows that, and \`cdk synth\` prints a note. An instance runs Node 22 only if its image has that one, or offers no Node 24. \`cdk synth\` cannot know that.`;
+From six months before one of these days, the daily [check](maintenance.md#what-is-pending) reports it, \`status --verbose\` shows that, and \`cdk synth\` prints a note. An instance runs Node 22 only if its image has that one, or offers no Node 24. \`cdk synth\` cannot know that.`;
 
 const appliance = `Once Lambda refuses the runtime, this release can neither deploy a new cluster nor a [clone](backup-and-restore.md#clone-a-cluster). Running clusters continue. In an emergency, set \`"lambdaRuntime"\` to a runtime that Lambda accepts, such as \`"nodejs26.x"\`.
 

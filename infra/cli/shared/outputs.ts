@@ -104,6 +104,8 @@ interface LocalEndpoints {
   readonly outputs: Outputs;
   /** Client URLs that work without the local DNS. */
   readonly localEndpoints?: readonly string[];
+  /** The DNS servers of the far regions, by region. */
+  readonly secondDns?: Readonly<Record<string, unknown>>;
 }
 
 /** Also configures the AWS SDK for the local AWS. */
@@ -136,6 +138,12 @@ export function localPage(folder: string): URL {
 /** Returns the client URLs of a local cluster that work without its DNS server. */
 export function localEndpoints(folder: string): readonly string[] | undefined {
   return endpointsIn(endpointsFile(folder)).localEndpoints;
+}
+
+/** Returns the regions of a local cluster, the home region first. */
+export function localRegionsOf(folder: string): readonly [string, ...string[]] {
+  const { region, secondDns = {} } = endpointsIn(endpointsFile(folder));
+  return [region, ...Object.keys(secondDns)];
 }
 
 export function hasLocalCluster(folder: string): boolean {

@@ -3,6 +3,7 @@
 import { formatCommand, inCommandWords, type Typed } from '../operations/advice.ts';
 import { listWayLines } from '../operations/waysOut.ts';
 import {
+  accountOf,
   type ClusterLocation,
   clusterOptions,
   clusterUsage,
@@ -12,44 +13,65 @@ import {
 import { outcomeText } from '../shared/form.ts';
 import { type Invocation, jsonText, print, printing, say } from '../shared/invocation.ts';
 import { commandLine, valuesOf } from '../shared/options.ts';
-import { type Outputs, withCluster } from '../shared/outputs.ts';
+import type { Outputs } from '../shared/outputs.ts';
 import { printOutcome } from '../shared/terminal.ts';
 import { findWaysOut } from './halt.ts';
+import { withLocalRegion } from './localRegion.ts';
 import { problemsOf } from './problems.ts';
-import { describeRegion, judgeRegion } from './region.ts';
+import { describeRegion, homeSilentHeading, judgeRegion, type RegionStatus } from './region.ts';
+import { describeService } from './service.ts';
+import { verdictOf } from './summary.ts';
 import { judgeSurvival } from './survival.ts';
 import { statusText } from './text.ts';
-import { statusOutcome } from './view.ts';
+import { regionOutcome, statusOutcome } from './view.ts';
 import { warningsOf } from './warnings.ts';
 
 const usage = `Usage: ${commandLine('status')} [options]
 
-Shows the state of a cluster: instances, members, lock, DNS, alarms, suspended processes and latest executions.
+Shows the state of a cluster: its voters, lock, DNS, archive, alarms and problems, and whether clients are served.
 It queries each member through Systems Manager. '${commandLine('policy')} read' prints the permissions.
 Exit code: 0 if there are no problems, 1 if there are, 2 for invalid options. Warnings and alarms do not change it.
 
-If --region names another region of the cluster than its home, it needs nothing of the home region. It then shows only
-the members there, their leader, and when their certificates expire. It exits with 0 if they serve and are all healthy.
+If --region names another region of the cluster than its home, it needs nothing of the home region. It then shows what
+the members there report, and when their certificates expire. It exits with 0 if they serve and are all healthy.
+That also works for a local cluster, which is asked in another region by itself while its home is away.
 
+  --verbose         adds instances, endpoints, maintenance, certificates and executions. A pipe always gets them
 ${clusterUsage}
 `;
 
+interface Format {
+  readonly json?: boolean;
+  readonly verbose?: boolean;
+}
+
 export function parse(args: readonly string[]): Invocation {
-  const values = valuesOf(commandLine('status'), args, clusterOptions);
+  const values = valuesOf(commandLine('status'), args, { ...clusterOptions, verbose: { type: 'boolean' } });
   if (values.help) return printing(usage);
-  const of = locationOf(values);
-  const show = (outputs: Outputs) =>
-    'HomeRegion' in outputs ? showRegion(outputs, values.json) : status(of, outputs, values.json);
-  if ('data' in of) return { run: () => withCluster(of, show) };
+  // Unlike the other commands, this one takes a region of a local cluster too.
+  const withoutRegion = locationOf({ ...values, region: undefined });
+  const { region } = accountOf(values);
+  const of = 'data' in withoutRegion ? withoutRegion : { ...withoutRegion, region };
+  const show = (outputs: Outputs, isHomeSilent = false) =>
+    'HomeRegion' in outputs ? showRegion(outputs, isHomeSilent, values) : status(of, outputs, values);
+  if ('data' in of) return { run: () => withLocalRegion(of.data, region, show) };
   return { run: async () => (await import('./anyRegion.ts')).withStackOfRegion(of, show) };
 }
 
-async function showRegion(outputs: Outputs, json = false): Promise<number> {
-  const judged = judgeRegion(await (await import('./readRegion.ts')).readRegion(outputs));
-  return print(json ? jsonText(judged) : outcomeText(describeRegion(judged)), judged.ok ? 0 : 1);
+async function showRegion(outputs: Outputs, isHomeSilent: boolean, { json, verbose }: Format): Promise<number> {
+  const ofRegion = judgeRegion(await (await import('./readRegion.ts')).readRegion(outputs));
+  const judged = isHomeSilent ? withSilentHome(ofRegion) : ofRegion;
+  const exitCode = judged.ok ? 0 : 1;
+  if (json) return print(jsonText(judged), exitCode);
+  return printOutcome(outcomeText(describeRegion(judged)), regionOutcome(judged, verbose), exitCode);
 }
 
-async function status(of: ClusterLocation, outputs: Outputs, json = false): Promise<number> {
+function withSilentHome(judged: RegionStatus): RegionStatus {
+  const text = `the home region ${judged.homeRegion} does not answer, so no operation can start. If you took it away, the page has the button Bring back`;
+  return { ...judged, ok: false, problems: [...judged.problems, { text, heading: homeSilentHeading }] };
+}
+
+async function status(of: ClusterLocation, outputs: Outputs, { json, verbose }: Format): Promise<number> {
   const { unlikelyPrefixes = [], ...facts } = await (await import('./read.ts')).readStatus(outputs);
   for (const warning of unlikelyPrefixes) say(`Warning: ${warning}`);
   const typed: Typed = (...words) => commandFor(of, ...words);
@@ -64,11 +86,11 @@ async function status(of: ClusterLocation, outputs: Outputs, json = false): Prom
     ...way,
     command: formatCommand(way, typed, facts.halted?.haltedInput),
   }));
-  if (json)
-    return print(jsonText({ ok, problems, warnings, waysOut, survives: judgeSurvival(facts), ...facts }), ok ? 0 : 1);
+  const judged = { verdict: verdictOf(facts, found), ...describeService(facts), survives: judgeSurvival(facts) };
+  if (json) return print(jsonText({ ok, problems, warnings, waysOut, ...judged, ...facts }), ok ? 0 : 1);
   // Programs cannot resolve the names of a local cluster, so a person is not told to advertise them.
   const { advertiseNames, ...withoutSetting } = facts;
   const shown = 'data' in of && advertiseNames === false ? withoutSetting : facts;
-  const outcome = statusOutcome(shown, found, typed);
+  const outcome = statusOutcome(shown, found, typed, verbose);
   return printOutcome(statusText(facts, problems, listWayLines(facts, typed)), outcome, ok ? 0 : 1);
 }

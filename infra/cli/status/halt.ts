@@ -6,7 +6,8 @@ import type { Problem } from '#model/reports/problems.ts';
 import { regionOfZone } from '#model/rules/regions.ts';
 import { isTakeBack } from '../../../tasks/maintenance/decide/stops.ts';
 import { nameAlarms } from '../../../tasks/shared/decide/alarmStates.ts';
-import { describeHeldLock, describeStep } from '../../../tasks/shared/decide/haltSummary.ts';
+import { describeHeldLock, describeNewStart, describeStep } from '../../../tasks/shared/decide/haltSummary.ts';
+import { nameExecution, nameHolder } from '../../../tasks/shared/decide/lock.ts';
 import { canResumeByRedrive } from '../../../tasks/shared/decide/redrive.ts';
 import { formatWays, type WayOut } from '../../../tasks/shared/decide/wayOut.ts';
 import { listWaysOut } from '../../../tasks/shared/decide/waysOut.ts';
@@ -15,6 +16,7 @@ import { findPatchInStatus, findReturnWays } from './crashingPatch.ts';
 import type { StatusFacts } from './facts.ts';
 import { listWaysOfRegions } from './lostRegions.ts';
 import { describeLossUnderClosedLock } from './lostUnderLock.ts';
+import { findWayToOneRelease } from './mixedReleases.ts';
 import { listReports } from './reports.ts';
 import { mayServeUnseen } from './unseenVoters.ts';
 
@@ -30,9 +32,11 @@ export function describeHalt(facts: StatusFacts): Halt {
   const { text: finding, heading } = describeHolder(facts);
   const ways = findWaysOut(facts);
   const advice = ways.length > 0 ? [formatWays(ways, canRedrive(facts))] : [];
-  const effects = [`Meanwhile, ${describeHeldLock(facts.lock ?? {})}`, describeLossUnderClosedLock(facts)].filter(
-    (sentence) => sentence !== null,
-  );
+  const effects = [
+    describeNewStart(ways),
+    `Meanwhile, ${describeHeldLock(facts.lock ?? {})}`,
+    describeLossUnderClosedLock(facts),
+  ].filter((sentence) => sentence !== null);
   return {
     problem: { text: [finding, ...advice, ...effects].join('. '), heading },
     shortText: [finding, ...effects].join('. '),
@@ -56,7 +60,7 @@ function describeHolder(facts: StatusFacts): Problem {
     return { text: describeRegionChange(regionChange, facts, holder), heading: 'regions-halted' };
   const state = holderEnded ? 'has ended' : 'does not renew its lease, so it has ended or crashed';
   return {
-    text: `${holder} holds the operation lock (${purpose}) and ${state}${describeStep(step)}`,
+    text: `${nameHolder({ holder, purpose })} holds the operation lock and ${state}${describeStep(step)}`,
     heading: haltedOperations[purpose] ?? 'lock-held',
   };
 }
@@ -71,7 +75,7 @@ function describeRegionChange(
     (region) => group.instances.filter(({ zone }) => regionOfZone(zone) === region).length,
   );
   const way = `from ${from.home} + ${from.second} to ${to.home} + ${to.second}`;
-  return `the region change ${way} (${holder}) has stopped with ${atHome} instances in ${home} and ${elsewhere} in ${second}, and still holds the lock`;
+  return `the region change ${way} (${nameExecution(holder)}) has stopped with ${atHome} instances in ${home} and ${elsewhere} in ${second}, and still holds the lock`;
 }
 
 function describeUpgrade(upgrade: UpgradeRecord, facts: StatusFacts): string {
@@ -82,10 +86,10 @@ function describeUpgrade(upgrade: UpgradeRecord, facts: StatusFacts): string {
 }
 
 function describeStop({ from, to, current }: UpgradeRecord, holder: string): string {
-  if (current?.back) return `the rollback from ${current.to} to ${current.from} (${holder}) has stopped`;
+  if (current?.back) return `the rollback from ${current.to} to ${current.from} (${nameExecution(holder)}) has stopped`;
   const what = from === to ? `change to ${to}` : `${findDirection({ from, to })} from ${from} to ${to}`;
   const where = current === undefined ? 'between two hops' : `in the hop ${current.from} to ${current.to}`;
-  return `the ${what} (${holder}) has stopped ${where}`;
+  return `the ${what} (${nameExecution(holder)}) has stopped ${where}`;
 }
 
 /** The way back from a crashing patch comes first. Another way with its machine would repeat its command. */
@@ -96,7 +100,7 @@ export function findWaysOut(facts: StatusFacts): readonly WayOut[] {
 
 function listOtherWays(facts: StatusFacts): readonly WayOut[] {
   const { lock, holderEnded, upgrade, regionChange, upgradeAlarms, adoption, trustedGenerations, halted } = facts;
-  if (lock?.holder === undefined || !holderEnded) return listWaysOfRegions(facts);
+  if (lock?.holder === undefined || !holderEnded) return [...listWaysOfRegions(facts), ...findWayToOneRelease(facts)];
   const reports = listReports(facts);
   const firing = upgradeAlarms?.firing ?? [];
   return listWaysOut({

@@ -82,7 +82,8 @@ function describeOtherVoters({ region, instances }: RegionFacts): string {
   return `no agent in ${region} reports a member that serves. ${others}`;
 }
 
-export function describeRegion(status: RegionStatus): Outcome {
+/** @param withMembers returns the lines that stand for the table of the region's members */
+export function describeRegion(status: RegionStatus, withMembers = (lines: readonly string[]) => lines): Outcome {
   const { cluster, region, homeRegion, at, instances, problems } = status;
   const rows = instances.map((one) => {
     const { instance, zone, address, role, health, etcd } = cellsOf(one);
@@ -92,7 +93,7 @@ export function describeRegion(status: RegionStatus): Outcome {
   return {
     details: paragraphs(
       [`Cluster ${cluster}, without asking its home region ${homeRegion}. Status of ${at}`],
-      [`Members in ${region}`, ...(rows.length === 0 ? ['  none'] : table([columns, ...rows]))],
+      withMembers([`Members in ${region}`, ...(rows.length === 0 ? ['  none'] : table([columns, ...rows]))]),
       labelledLines([
         ['Leader', [describeLeader(status)]],
         ['Voters', describeVoters(status)],

@@ -12,6 +12,7 @@ import { nextWindow } from '../../../tasks/maintenance/decide/window.ts';
 import { fixesAfter } from '../../cdk/members/revisions.ts';
 import { dryRunPrefix } from '../executions/names.ts';
 import { waysOutLines } from '../operations/text.ts';
+import { paragraphs } from '../shared/form.ts';
 import { archiveState, bytesText, countText, durationText, table } from '../shared/text.ts';
 import { describeAlarmsOn, summarizeAlarms } from './alarms.ts';
 import { clientLines } from './clients.ts';
@@ -19,6 +20,7 @@ import { differences } from './dns.ts';
 import { type EndpointStatus, type ExecutionFacts, type InstanceFacts, isUnread, type StatusFacts } from './facts.ts';
 import { interventionLines } from './interventions.ts';
 import { operating } from './problems.ts';
+import { verdictOf } from './summary.ts';
 import { describeSurvival } from './survival.ts';
 import { warningsOf } from './warnings.ts';
 
@@ -27,6 +29,7 @@ const notKnown = 'not known';
 /** @param wayLines as listWayLines */
 export function statusText(facts: StatusFacts, problems: readonly Problem[], wayLines: readonly string[] = []): string {
   const { group } = facts;
+  const verdict = verdictOf(facts, problems);
   const rows = group.instances.map(cellsOf);
   const terminated = group.instances.flatMap(({ instanceId, isTerminated }) => (isTerminated ? instanceId : []));
   return [
@@ -46,12 +49,13 @@ export function statusText(facts: StatusFacts, problems: readonly Problem[], way
     ...clusterLines(facts),
     '',
     ...(wayLines.length === 0 ? [] : [...waysOutLines(wayLines), '']),
+    `${verdict.word}: ${verdict.text}`,
     describeResult(facts, problems),
     '',
   ].join('\n');
 }
 
-export function describeResult(facts: StatusFacts, problems: readonly Problem[]): string {
+function describeResult(facts: StatusFacts, problems: readonly Problem[]): string {
   const warnings = warningsOf(facts);
   const found = problems.length === 0 ? 'no problem' : countText(problems.length, 'problem');
   return `Found ${found}${warnings.length === 0 ? '' : ` and ${countText(warnings.length, 'warning')}`} in cluster ${facts.cluster}.`;
@@ -73,22 +77,46 @@ export function memberRemarks(instances: readonly InstanceFacts[]): readonly str
 
 /** Returns the lines below the members. */
 export function clusterLines(facts: StatusFacts): readonly string[] {
-  const { group, dns, executions } = facts;
+  const summary = summaryRows(facts).map(([label, text]) => `${label.padEnd(labelWidth)}${text}`);
+  return paragraphs(endpointLines(facts), summary, detailLines(facts));
+}
+
+export function endpointLines({ dns }: StatusFacts): readonly string[] {
+  return dns.endpoints === undefined ? [] : ['Endpoints for clients', ...table(dns.endpoints.map(endpointRow))];
+}
+
+/** A row with an empty label continues the previous one. */
+export type SummaryRow = readonly [label: string, text: string];
+
+export const labelWidth = 11;
+
+export function summaryRows(facts: StatusFacts): readonly SummaryRow[] {
+  const { group, dns, upgrade, alarms, restoreTest } = facts;
   const suspended = group.suspended.map(({ process, reason }) => `${process}${reason === '' ? '' : ` (${reason})`}`);
+  const isInSync = dns.verdict === 'inSync';
+  return withTexts([
+    ['Survives', describeSurvival(facts)],
+    ['Lock', lockText(facts)],
+    ...operationRows(facts),
+    ['Upgrade', upgrade && upgradeText(upgrade, facts.holderEnded)],
+    ['DNS', isInSync ? `in sync, ${dns.actual.length} records` : `${dns.verdict}: ${dns.reason}`],
+    ...(isInSync ? [] : differences(dns)).map((line): SummaryRow => ['', line]),
+    ['Archive', archiveText(group.instances)],
+    ['', restoreTest?.copy && describeCopyCheck(restoreTest.copy)],
+    ['Auth', describeAuth(facts)],
+    ['Alarms', alarms && summarizeAlarms(alarms, facts.upgradeAlarms)],
+    ['Suspended', suspended.length === 0 ? 'no process of the group' : suspended.join(', ')],
+  ]);
+}
+
+function withTexts(rows: readonly (readonly [string, string | null | undefined])[]): readonly SummaryRow[] {
+  return rows.flatMap(([label, text]): SummaryRow[] => (text ? [[label, text]] : []));
+}
+
+/** Returns what a terminal shows only with `--verbose`. */
+export function detailLines(facts: StatusFacts): readonly string[] {
+  const { group, executions } = facts;
   return [
-    ...(dns.endpoints === undefined ? [] : ['Endpoints for clients', ...table(dns.endpoints.map(endpointRow)), '']),
-    `Survives   ${describeSurvival(facts)}`,
-    `Lock       ${lockText(facts)}`,
-    ...operationLines(facts),
-    ...(facts.upgrade === null ? [] : [`Upgrade    ${upgradeText(facts.upgrade, facts.holderEnded)}`]),
-    `DNS        ${dns.verdict === 'inSync' ? `in sync, ${dns.actual.length} records` : `${dns.verdict}: ${dns.reason}`}`,
-    ...(dns.verdict === 'inSync' ? [] : differences(dns).map((line) => `           ${line}`)),
-    `Archive    ${archiveText(group.instances)}`,
-    ...(facts.restoreTest?.copy ? [`           ${describeCopyCheck(facts.restoreTest.copy)}`] : []),
-    `Auth       ${describeAuth(facts)}`,
-    ...(facts.alarms === undefined ? [] : [`Alarms     ${summarizeAlarms(facts.alarms, facts.upgradeAlarms)}`]),
-    `Suspended  ${suspended.length === 0 ? 'no process of the group' : suspended.join(', ')}`,
-    '',
     ...interventionLines(facts),
     ...maintenanceLines(facts),
     ...rotationLines(group.instances),
@@ -201,17 +229,15 @@ function lockText(facts: StatusFacts): string {
   return `held${duration} by ${lock.holder} (${lock.purpose}); ${lease}`;
 }
 
-function operationLines({ activity, wait, haltCause, at }: StatusFacts): readonly string[] {
+function operationRows({ activity, wait, haltCause, at }: StatusFacts): readonly SummaryRow[] {
   const sinceMs = (time: string): number => Date.parse(at) - Date.parse(time);
   const timer = activity?.timer;
-  return [
-    ...(activity
-      ? [`Step       ${activity.state}${timer ? '' : `, for ${durationText(sinceMs(activity.since))}`}`]
-      : []),
-    ...(timer ? [`Waits for  ${timer.text}, ${durationText(-sinceMs(timer.endsAt))} left`] : []),
-    ...(wait ? [`Waits for  ${wait.text}`] : []),
-    ...(haltCause ? [`Halted by  ${haltCause}`] : []),
-  ];
+  return withTexts([
+    ['Step', activity && `${activity.state}${timer ? '' : `, for ${durationText(sinceMs(activity.since))}`}`],
+    ['Waits for', timer && `${timer.text}, ${durationText(-sinceMs(timer.endsAt))} left`],
+    ['Waits for', wait?.text],
+    ['Halted by', haltCause],
+  ]);
 }
 
 /** A rollback sets the target of the record to the release that it returns to. */
@@ -234,7 +260,7 @@ function upgradeText(upgrade: UpgradeRecord, hasStopped: boolean): string {
 }
 
 /** This is no problem of the cluster, so the exit code stays. */
-function rotationLines(instances: readonly InstanceFacts[]): readonly string[] {
+export function rotationLines(instances: readonly InstanceFacts[]): readonly string[] {
   const behind = instances
     .map(({ instanceId, agent }) => ({ instanceId, lacks: fixesAfter(agent?.userDataRevision ?? Infinity) }))
     .filter(({ lacks }) => lacks.length > 0);

@@ -86,6 +86,12 @@ export function describeHeldLock(lock: Allowances): string {
   return `${paused}, and no other operation starts`;
 }
 
+/** Returns a sentence without its full stop if a new upgrade can take over the lock and continue; otherwise null. */
+export function describeNewStart(ways: readonly WayOut[]): string | null {
+  const canResume = ways.some(({ kind, machine }) => kind === 'resume' && machine === 'RollingUpgrade');
+  return canResume ? 'Starting the upgrade again with the same input resumes it' : null;
+}
+
 const awaitSuccessor = 'Wait until status shows all members as healthy';
 const fixIt = 'Fix the cause';
 

@@ -29,10 +29,9 @@ function readSteps(page: string): readonly Step[] {
 /** What differs from one run to the next. Releases, keys, clients and counts do not. */
 const variableParts: readonly RegExp[] = [
   /\bi-[0-9a-f]{17}\b/g,
+  /(?<=\b1[abc])-[0-9a-f]{4,}\b/g,
   /\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z/g,
   /\b127(\.\d+){3}:\d+\/#token=\S+/g,
-  // A member that has just started has not measured its disk yet.
-  / fsync [\d.]+ ms/g,
   /\b(\d+ min )?\d+(\.\d+)? ?(ms|s|min|KiB)\b/g,
   /\b(leader|follower)\b/g,
   // An upgrade writes some keys of its own.

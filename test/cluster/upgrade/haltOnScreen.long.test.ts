@@ -20,7 +20,7 @@ testWithBrowser('the terminal and the page lead out of a halt', async () => {
   const execution = await startUpgrade(cluster, { to });
   await beforeState(cluster.localAws, 'Choose the next member (after 1 of 3)', () => stop(cluster, execution));
 
-  const { text } = await onTerminal('status').ended;
+  const { text } = await onTerminal('status', '--verbose').ended;
   expect(text).toMatch(/To roll back.*:\s+^ +npx etcd-appliance upgrade --data \S+ --roll-back\r?$/m);
   const asking = onTerminal('upgrade', '--roll-back');
   await asking.printed(/terminated[\s\S]*Continue\?/);

@@ -29,7 +29,8 @@ test('a pipe gets auth, the names of the columns, terminated instances and the r
   expect(stdout).toMatch(/^Auth +on/m);
   expect(stdout).toMatch(/instance\W+zone\W+address/);
   expect(stdout).toContain(`\nTerminated ${instance(2).instanceId}\n`);
-  expect(lastLine).toBe((await runStatus(facts, 'terminal')).lastLine);
+  expect(lastLine).toMatch(/^Found \d problems/);
+  expect(stdout).toContain(`\n${(await runStatus(facts, 'terminal')).lastLine}\n`);
 });
 
 test('a person is not told to advertise the names of a local cluster', async () => {
@@ -57,3 +58,16 @@ test.each(['pipe', 'terminal'] as const)(
     expect(text).toMatch(/eu-west-2.*denied/);
   },
 );
+
+test('--json has the verdict and the voters beside its earlier fields', async () => {
+  const { code, stdout } = await runStatus({}, 'terminal', '--data folder --json --verbose');
+  const voters = healthy.group.instances.map(({ instanceId, zone }) => ({ name: instanceId, zone, state: 'up' }));
+  expect(code).toBe(0);
+  expect(JSON.parse(stdout)).toMatchObject({
+    ...healthy,
+    ok: true,
+    serves: true,
+    voters,
+    verdict: { level: 'healthy' },
+  });
+});

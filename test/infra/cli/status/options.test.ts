@@ -24,6 +24,10 @@ test.each([
   expect(locationOf(valuesOf('status', args, clusterOptions))).toEqual(of);
 });
 
+test('the other commands take a region only with a stack', () => {
+  expect(() => locationOf({ region: 'eu-west-1' })).toThrow('--region requires --stack');
+});
+
 const refusals: readonly (readonly [readonly string[], RegExp])[] = [
   [['night'], /night.*lists the options/],
   [['--what'], /--what.*lists the options/],
@@ -34,7 +38,7 @@ const refusals: readonly (readonly [readonly string[], RegExp])[] = [
   [['--stack', 'etcd night'], /--stack is 'etcd night'; allowed/],
   [['--stack', 'a'.repeat(129)], /up to 127/],
   [['--profile', 'ops'], /--profile requires --stack/],
-  [['--region', 'eu-west-1'], /--region requires --stack/],
+  [['--region', 'Ireland'], /--region is 'Ireland'; allowed/],
   [['--stack', 'a', '--profile', ''], /--profile is empty/],
   [['--stack', 'a', '--region', 'Ireland'], /--region is 'Ireland'; allowed/],
 ];
@@ -62,7 +66,7 @@ describe('the command', () => {
   });
 
   test('exits with 2 and one line for an invalid option', () => {
-    const { status, stdout, stderr } = run('--region', 'eu-west-1');
+    const { status, stdout, stderr } = run('--profile', 'ops');
     expect([status, stdout, stderr.trim().split('\n').length]).toEqual([2, '', 1]);
   });
 
@@ -93,6 +97,12 @@ describe('the command', () => {
       code: 1,
       stderr: expect.stringContaining('Bring back'),
     });
+  });
+
+  test('exits with 2 for a region that the local cluster lacks', () => {
+    writeEndpoints('http://127.98.98.98:9');
+    const { status, stderr } = run('--data', folder, '--region', 'us-east-1');
+    expect([status, stderr]).toEqual([2, expect.stringMatching(/--region is 'us-east-1'; allowed.*: eu-west-1/)]);
   });
 
   test('exits with 1 if the local AWS is not running', () => {

@@ -357,7 +357,7 @@ const cases: readonly (readonly [string, Partial<StatusFacts>, Readonly<Record<s
   [
     'a lock with an expired lease',
     { ...group({ suspended }), lock: lock(-1), dns: differs },
-    { 'lock-held': /RotateInstances:night/ },
+    { 'lock-held': /execution night/ },
   ],
   [
     'a lock whose holder has ended',
@@ -382,7 +382,7 @@ const cases: readonly (readonly [string, Partial<StatusFacts>, Readonly<Record<s
   [
     'a halted migration',
     { ...apart, lock: migrating, holderEnded: true },
-    { 'tls-migration-halted': /MigrateToTls\) and has ended/ },
+    { 'tls-migration-halted': /^MigrateToTls .* and has ended/ },
   ],
   ['members that move between regions', { lock: moving, regionChange }, {}],
   [
@@ -400,7 +400,7 @@ const cases: readonly (readonly [string, Partial<StatusFacts>, Readonly<Record<s
   [
     'a region change that stopped before it began, after an earlier one',
     { lock: moving, regionChange: ended, holderEnded: true },
-    { 'lock-held': /MultiregionMigration\) and has ended/ },
+    { 'lock-held': /^MultiregionMigration .* and has ended/ },
   ],
   [
     'a cluster with capacity 0',
