@@ -1,7 +1,6 @@
 /** Starts ClusterBootstrap, or follows the execution that the deployment started. */
 
 import { once } from 'node:events';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { paginateListExecutions, SFNClient, StartExecutionCommand } from '@aws-sdk/client-sfn';
 import { clientUrl } from '#model/dns/addresses.ts';
@@ -11,68 +10,45 @@ import { clusterTransport } from '#model/security/transport.ts';
 import { readItem } from '../../../tasks/aws/items.ts';
 import { listed } from '../../../tasks/aws/pages.ts';
 import { followExecution } from '../../cli/executions/follow.ts';
+import { type Outputs, output } from '../../cli/shared/outputs.ts';
 import type { LocalAws } from '../aws/localAws.ts';
 
 export interface Bootstrapped {
-  readonly stateMachineArn: string;
   readonly transport: TransportMode;
   readonly members: readonly { readonly name: string; readonly clientUrl: string }[];
 }
 
 /**
- * Follows the newest execution while it runs, or starts one. On an existing cluster, ClusterBootstrap waits until the
- * members are healthy and changes nothing.
+ * Follows the newest execution while it runs, or starts one.
  * @throws Error with the error and cause of a failed execution
  */
 export async function bootstrapCluster(
   localAws: LocalAws,
-  outputs: Readonly<Record<string, string>>,
+  outputs: Outputs,
   print: (...words: string[]) => void,
 ): Promise<Bootstrapped> {
   const { endpoint, credentials } = localAws;
-  const client = { endpoint, credentials, region: localAws.context.region };
-  const states = new SFNClient(client);
+  const states = new SFNClient({ endpoint, credentials, region: localAws.context.region });
   const stateMachineArn = output(outputs, 'ClusterBootstrapArn');
   const cluster = output(outputs, 'ClusterName');
   const follow = (executionArn: string) => followExecution(states, executionArn, print, () => nextChange(localAws));
-  const start = () => startExecution(states, stateMachineArn, cluster);
-  let ended = await follow((await runningExecution(states, stateMachineArn)) ?? (await start()));
-  // While a cluster grows, a member reports its member list before the next one has joined. Now all have joined.
-  if (ended.error === 'MembersDisagree') {
-    print('The members reported different member lists, as they do while members join. Checking again');
-    ended = await follow(await start());
-  }
+  const running = await runningExecution(states, stateMachineArn);
+  const ended = await follow(running ?? (await startExecution(states, stateMachineArn, cluster)));
   states.destroy();
   if (ended.status !== 'SUCCEEDED') {
     throw new Error(`ClusterBootstrap ended with ${ended.status}: ${ended.error ?? ''}: ${ended.cause ?? ''}`);
   }
-  const table = new DynamoDBClient(client);
-  const transport = await transportOf(table, output(outputs, 'TableName'), cluster).finally(() => table.destroy());
-  return { stateMachineArn, transport, members: await membersOf(localAws, transport) };
+  return readMembers(localAws, outputs);
 }
 
-/** With a load balancer, each member drains for 2 minutes. */
-const leavingTimeoutMs = 15 * 60_000;
-
-/** Waits while the group shrinks: ClusterBootstrap fails if a leaving member is still in the member list. */
-export async function awaitLeavingMembers(
-  localAws: LocalAws,
-  outputs: Readonly<Record<string, string>>,
-  print: (line: string) => void,
-): Promise<void> {
-  const { autoscaling } = localAws.services;
-  const isShrinking = async () =>
-    (await localAws.instances()).length > (autoscaling.group(output(outputs, 'GroupName'))?.desiredCapacity ?? 0);
-  if (await isShrinking()) print('Waiting for members to leave');
-  const deadline = performance.now() + leavingTimeoutMs;
-  while ((await isShrinking()) && performance.now() < deadline) await sleep(500);
-}
-
-function output(outputs: Readonly<Record<string, string>>, name: string): string {
-  const value = outputs[name];
-  if (value === undefined)
-    throw new Error(`the stack has no output ${name}; its outputs are ${Object.keys(outputs).join(', ')}`);
-  return value;
+/** Returns the members of a cluster that was created, and the transport that their clients must use. */
+export async function readMembers(localAws: LocalAws, outputs: Outputs): Promise<Bootstrapped> {
+  const { endpoint, credentials, context } = localAws;
+  const table = new DynamoDBClient({ endpoint, credentials, region: context.region });
+  const transport = await transportOf(table, output(outputs, 'TableName'), output(outputs, 'ClusterName')).finally(() =>
+    table.destroy(),
+  );
+  return { transport, members: await membersOf(localAws, transport) };
 }
 
 async function runningExecution(states: SFNClient, stateMachineArn: string): Promise<string | undefined> {

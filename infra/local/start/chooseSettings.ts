@@ -69,12 +69,13 @@ export function chooseSettings(folder: string, typed: StartOptions, ofCdkJson: S
   return { cluster, settings, ...(warnings.length > 0 && { warnings }) };
 }
 
-/** Returns the first line of a start. The folder knows only the first release, which an upgrade can have replaced. */
+/** Returns the first line of a start. The folder knows only the first release and layout, which operations change. */
 export function describeCluster(folder: string, cluster: ClusterChoice): string {
+  if (savedCluster(folder) !== null) return `Existing cluster, data in ${folder}`;
   const { etcd, members, farMembers } = cluster;
   const layout = listMembers(cluster);
   const size = farMembers ? `${layout.join(' + ')} members in ${nameRegions(layout)}` : countText(members, 'member');
-  return `${savedCluster(folder) === null ? `etcd ${etcd}` : 'Existing cluster'}, ${size}, data in ${folder}`;
+  return `etcd ${etcd}, ${size}, data in ${folder}`;
 }
 
 /** Returns the lines that tell where the settings come from, and which ones of cdk.json are not used. */

@@ -1,6 +1,6 @@
 /**
- * `npm start`: synthesizes the app, opens the local AWS, deploys the stacks, follows ClusterBootstrap, prints the
- * endpoints and runs until Ctrl-C.
+ * `npm start`: synthesizes the app, opens the local AWS, deploys the stacks, follows ClusterBootstrap or waits for
+ * the existing members, prints the endpoints and runs until Ctrl-C.
  */
 
 import { existsSync } from 'node:fs';
@@ -9,10 +9,15 @@ import { Fault } from '#model/reports/faults.ts';
 import { describeUnlikelyPrefixes } from '../../../tasks/input/unlikelyKeys.ts';
 import { parseSettings } from '../../cdk/settings/settings.ts';
 import type { IdentityFiles } from '../../cli/clientCertificate/issue.ts';
+import { commandFor } from '../../cli/shared/clusterLocation.ts';
 import { exitAtOnceAfter, onInterruption } from '../../cli/shared/exit.ts';
 import { say } from '../../cli/shared/invocation.ts';
-import { output } from '../../cli/shared/outputs.ts';
+import { type Outputs, output } from '../../cli/shared/outputs.ts';
 import { isForPerson } from '../../cli/shared/terminal.ts';
+import { awaitsAdoption } from '../../cli/status/adoption.ts';
+import type { StatusFacts } from '../../cli/status/facts.ts';
+import { problemsOf } from '../../cli/status/problems.ts';
+import { verdictOf } from '../../cli/status/summary.ts';
 import { type LocalAws, openLocalAws } from '../aws/localAws.ts';
 import { makeFolder } from '../aws/regions/folder.ts';
 import { progressPrinter } from '../etcd/progress.ts';
@@ -20,20 +25,21 @@ import { isOutage, leadsToAws } from '../links/places.ts';
 import { convertOldFolder, stopOldFolder } from '../migration/oldFolder.ts';
 import { startPage } from '../page/server.ts';
 import { sourceOfLocalAws } from '../page/sourceOfLocalAws.ts';
-import { awaitLeavingMembers, type Bootstrapped, bootstrapCluster } from './bootstrap.ts';
+import { type Bootstrapped, bootstrapCluster, readMembers } from './bootstrap.ts';
 import { readCdkJson } from './cdkJson.ts';
 import { type Choice, chooseSettings, describeCluster, describeSettings } from './chooseSettings.ts';
 import { deleteOwnFiles, hasCluster, refuseTakenNames } from './dataFolder.ts';
 import { deployCluster, localRegions, prepareCluster, setRoundTrip } from './deploy.ts';
 import { describeEndpoints, dnsEndpoint, type Endpoints, writeEndpoints } from './endpoints.ts';
-import { openLastingEndpoints } from './lastingEndpoints.ts';
+import { type LastingEndpoints, openLastingEndpoints } from './lastingEndpoints.ts';
 import { startOldCluster } from './legacy.ts';
 import { describeAdoption, ensureOldSecret, selectFurtherSettings } from './localAdoption.ts';
 import { localDefaults } from './localUse.ts';
 import { operatorFiles, operatorIdentity, withOperatorUser } from './operator.ts';
 import { parseStartOptions, type StartOptions, usage } from './options.ts';
 import { onFreePort } from './port.ts';
-import { listMembers, saveCluster } from './savedSettings.ts';
+import { awaitMembers, readLocalStatus } from './resume.ts';
+import { listMembers, saveCluster, savedCluster } from './savedSettings.ts';
 import { createUpgradeAlarms } from './upgradeAlarms.ts';
 
 async function main(): Promise<void> {
@@ -86,6 +92,7 @@ async function startCluster(folder: string, choice: Choice, options: StartOption
   const { legacy } = cluster;
   const prepared = legacy === undefined ? await prepare(selectFurtherSettings(settings)) : null;
   const isNew = !existsSync(`${folder}/cluster.json`);
+  const isResized = savedCluster(folder)?.members !== cluster.members;
   if (isNew) saveCluster(folder, cluster);
   if (prepared) await convertOldFolder(folder, (old) => deployCluster(old, prepared, { noRollback: true }), print);
   // Only Linux shows which instance has opened a connection, so elsewhere the proxies of one region could cut nothing.
@@ -132,19 +139,44 @@ async function startCluster(folder: string, choice: Choice, options: StartOption
   // Written before the bootstrap, so that `etcd-appliance status` can explain a failed one.
   writeEndpoints(folder, { ...reached, members: [] });
   const advice = describeAdoption(adoption || settings, reached, options.data);
-  for (const line of advice) print(line);
-  if (advice.length > 0) return print('Ctrl-C stops its processes and keeps the data.');
-  await awaitLeavingMembers(localAws, outputs, print);
-  explainBootstrap(isNew);
-  const bootstrapped = await bootstrapCluster(localAws, outputs, print).catch((error: Error) => {
-    // The page shows the failed execution and can start it again.
-    print(error.message);
-    return null;
-  });
-  if (bootstrapped === null) {
-    print('ClusterBootstrap failed. The page shows the state that failed. Ctrl-C stops all processes.');
-    return;
+  await awaitCluster({ localAws, reached, lasting, data: options.data, isNew, isResized }, advice, alarmAdvice);
+}
+
+interface Deployed {
+  readonly localAws: LocalAws;
+  readonly reached: Omit<Endpoints, 'members'>;
+  readonly lasting: LastingEndpoints;
+  /** The folder as it was typed. */
+  readonly data: string;
+  readonly isNew: boolean;
+  /** Whether this start has changed the number of members. */
+  readonly isResized: boolean;
+}
+
+/** Waits for the members of an existing cluster, or for the creation of a new one, and prints the endpoints. */
+async function awaitCluster(deployed: Deployed, adoptionAdvice: readonly string[], alarmAdvice: string): Promise<void> {
+  const { localAws, reached, data, isNew, isResized } = deployed;
+  const readFacts = () => readLocalStatus(localAws, reached.outputs);
+  const found = isNew ? null : await readFacts();
+  if (found === null ? adoptionAdvice.length > 0 : awaitsAdoption(found)) {
+    for (const line of adoptionAdvice) print(line);
+    return print('Ctrl-C stops its processes and keeps the data.');
   }
+  const resumed = found?.bootstrap?.createdAt === undefined ? null : await awaitMembers(readFacts, isResized, print);
+  const bootstrapped = await (resumed === null ? createCluster : readMembers)(localAws, reached.outputs);
+  if (bootstrapped === null) return;
+  await printEndpoints(deployed, bootstrapped);
+  process.stdout.write(alarmAdvice);
+  const isServing = resumed === null || printVerdict(resumed, data);
+  suggestOutage(localAws);
+  print(`The ${isServing ? 'cluster' : 'local AWS'} is running. Ctrl-C stops it and keeps the data.`);
+}
+
+async function printEndpoints(
+  { localAws, reached, lasting, data }: Deployed,
+  bootstrapped: Bootstrapped,
+): Promise<void> {
+  const folder = resolve(data);
   const operator = await certificateOfOperator(localAws, folder, bootstrapped);
   const missing = await lasting.missingNames();
   if (missing.length > 0)
@@ -154,19 +186,29 @@ async function startCluster(folder: string, choice: Choice, options: StartOption
   const secured = lasting.endpoints(bootstrapped.transport === 'tls');
   const endpoints = { ...reached, ...bootstrapped, ...secured, ...(operator && { operator }) };
   process.stdout.write(describeEndpoints(endpoints, writeEndpoints(folder, endpoints)));
-  process.stdout.write(alarmAdvice);
-  suggestOutage(regions);
-  print('The cluster is running. Ctrl-C stops it and keeps the data.');
 }
 
-function suggestOutage(regions: readonly string[]): void {
-  if (regions.length > 1 && isForPerson()) print('To try the loss of a region, press "Take away" on the page.');
+function suggestOutage(localAws: LocalAws): void {
+  if (localAws.regions().length > 1 && isForPerson())
+    print('To try the loss of a region, press "Take away" on the page.');
 }
 
-/** The names of its states read as if an existing cluster were replaced. */
-function explainBootstrap(isNew: boolean): void {
-  if (isNew || !isForPerson()) return;
-  print('Resuming. ClusterBootstrap runs again to wait for the members. It keeps an existing cluster as it is.');
+/** Returns null if ClusterBootstrap has failed. The page then shows its execution, and can start it again. */
+function createCluster(localAws: LocalAws, outputs: Outputs): Promise<Bootstrapped | null> {
+  return bootstrapCluster(localAws, outputs, print).catch((error: Error) => {
+    print(error.message);
+    print('ClusterBootstrap failed. The page shows the state that failed. Ctrl-C stops all processes.');
+    return null;
+  });
+}
+
+/** Returns whether the cluster is known to serve. */
+function printVerdict(facts: StatusFacts, data: string): boolean {
+  // Its warnings would include the names that a local cluster does not advertise.
+  const { level, word, text } = verdictOf(facts, problemsOf(facts), []);
+  print(`Resumed. ${word}: ${text}`);
+  if (level !== 'healthy') print(`For the details and what to do, run: ${commandFor({ data }, 'status')}`);
+  return level !== 'down' && level !== 'unknown';
 }
 
 /** Names the cuts of the last run. Those from AWS end, and all regions return, because the deployment needs them. */

@@ -87,6 +87,8 @@ describe('npm start', () => {
 
     const again = npmStart('--data', folder);
     const resumed = await ready(again, folder);
+    expect(again.output()).toContain('Healthy: clients are served');
+    expect(again.output()).not.toMatch(/ClusterBootstrap|Cluster created/);
     expect(resumed.members).toEqual(endpoints.members);
     expect(resumed).toMatchObject({ clientEndpoints: endpoints.clientEndpoints });
     expect(Object.keys((await runPrinted(first)).memberAt)).toEqual(resumed.localEndpoints);
