@@ -64,8 +64,8 @@ function runBundle(bundle: string, args: readonly string[], input: string, optio
     const child = spawn(command, words, { timeout: options.timeoutMs, killSignal: 'SIGKILL' });
     options.signal?.addEventListener('abort', () => child.kill('SIGKILL'));
     let [stdout, stderr] = ['', ''];
-    child.stdout.on('data', (chunk: Buffer) => (stdout += chunk));
-    child.stderr.on('data', (chunk: Buffer) => (stderr = (stderr + chunk).slice(-4_000)));
+    child.stdout.setEncoding('utf8').on('data', (chunk: string) => (stdout += chunk));
+    child.stderr.setEncoding('utf8').on('data', (chunk: string) => (stderr = (stderr + chunk).slice(-4_000)));
     // The child has ended, and says why.
     child.stdin.on('error', () => {});
     child.stdin.write(`${input}\n`);

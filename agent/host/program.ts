@@ -14,7 +14,7 @@ export function runProgram(
   return new Promise((resolve, reject) => {
     const child = spawn(command, args, { stdio: ['ignore', 'ignore', 'pipe'] });
     let stderr = '';
-    child.stderr.on('data', (chunk: Buffer) => (stderr += chunk));
+    child.stderr.setEncoding('utf8').on('data', (chunk: string) => (stderr += chunk));
     child.once('error', reject);
     child.once('close', (code) =>
       accepted.includes(code) ? resolve() : reject(new Error(`${command}: exit ${code}: ${stderr.trim()}`)),

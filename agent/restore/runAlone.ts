@@ -74,7 +74,7 @@ export async function runAlone<Result>(
   });
   let logEnd = '';
   let lastIndex: number | null = null;
-  etcd.stderr.on('data', (chunk: Buffer) => {
+  etcd.stderr.setEncoding('utf8').on('data', (chunk: string) => {
     logEnd = `${logEnd}${chunk}`.slice(-keptLogCharacters);
     lastIndex ??= parseLastIndex(logEnd);
   });

@@ -1,5 +1,7 @@
 /** Runs a program until it exits. */
+
 import { spawn } from 'node:child_process';
+import { createInterface } from 'node:readline';
 
 export interface ProgramOptions {
   readonly cwd?: string;
@@ -21,11 +23,9 @@ export function runProgram(
     const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe'], ...(cwd && { cwd }), ...(env && { env }) });
     let out = '';
     let errorOutput = '';
-    child.stdout.on('data', (chunk: Buffer) => (out += chunk));
-    child.stderr.on('data', (chunk: Buffer) => {
-      errorOutput = (errorOutput + chunk).slice(-4_000);
-      if (onLine) for (const line of String(chunk).split('\n').filter(Boolean)) onLine(line);
-    });
+    child.stdout.setEncoding('utf8').on('data', (chunk: string) => (out += chunk));
+    child.stderr.setEncoding('utf8').on('data', (chunk: string) => (errorOutput = (errorOutput + chunk).slice(-4_000)));
+    if (onLine) createInterface({ input: child.stderr }).on('line', (line) => line && onLine(line));
     child.once('error', reject);
     child.once('close', (code) => {
       if (code === 0) resolve(out);

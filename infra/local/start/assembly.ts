@@ -100,14 +100,14 @@ function synthesize(outdir: string, settings: Readonly<Record<string, unknown>>,
   const deployedTo = { CDK_DEFAULT_ACCOUNT: account, CDK_DEFAULT_REGION: homeRegion };
   const env = { ...process.env, ...deployedTo, ...forApp, CDK_VALIDATION: 'false', NODE_COMPILE_CACHE };
   const child = spawn(process.execPath, args, { cwd: project, env, stdio: ['ignore', 'pipe', 'pipe'] });
-  const output: Buffer[] = [];
-  child.stdout.on('data', (chunk: Buffer) => output.push(chunk));
-  child.stderr.on('data', (chunk: Buffer) => output.push(chunk));
+  const output: string[] = [];
+  child.stdout.setEncoding('utf8').on('data', (chunk: string) => output.push(chunk));
+  child.stderr.setEncoding('utf8').on('data', (chunk: string) => output.push(chunk));
   return new Promise((resolve, reject) => {
     child.once('error', reject);
     child.once('close', (code) => {
       if (code === 0) resolve();
-      else reject(new Error(`synthesizing the app failed (exit ${code}):\n${Buffer.concat(output).toString('utf8')}`));
+      else reject(new Error(`synthesizing the app failed (exit ${code}):\n${output.join('')}`));
     });
   });
 }

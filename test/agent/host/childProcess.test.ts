@@ -4,10 +4,12 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import type { StoredData } from '#model/record/dormant.ts';
+import { runChild } from '../../../agent/host/childProcess.ts';
 import { releasesByChild } from '../../../agent/host/installProcess.ts';
 import { runProgram } from '../../../agent/host/program.ts';
 import { findInstalled } from '../../../agent/host/releases.ts';
 import { restoreByChild } from '../../../agent/restore/restoreProcess.ts';
+import { runProgram as runLocally } from '../../../infra/local/etcd/program.ts';
 import { newFolder } from '../../folders.ts';
 import { onTestFinished } from '../../jest/lifecycle.ts';
 import { partly } from '../../partly.ts';
@@ -61,4 +63,14 @@ test('a program fails with its message unless its exit code is accepted', async 
   await runProgram('sh', script, [0, 5]);
   await expect(runProgram('sh', script)).rejects.toThrow('sh: exit 5: no unit');
   await expect(runProgram('/nowhere', [])).rejects.toThrow('ENOENT');
+});
+
+test('a character stays whole if its bytes arrive in two chunks', async () => {
+  const script = String.raw`both() { printf $1; printf $1 >&2; }; both '\303'; sleep 0.3; both '\251'`;
+  childRuns(`${script}; exit $1`);
+  const lines: string[] = [];
+  await expect(runChild(['0'])).resolves.toBe('é');
+  await expect(runChild(['1'])).rejects.toThrow(/^é$/);
+  await expect(runProgram('sh', ['-c', `${script}; exit 1`])).rejects.toThrow(/: é$/);
+  expect([await runLocally('sh', ['-c', script], { onLine: (line) => lines.push(line) }), lines]).toEqual(['é', ['é']]);
 });

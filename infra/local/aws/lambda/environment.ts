@@ -1,8 +1,10 @@
 /** One execution environment: a Node process with a function's bundle, which runs one invocation at a time. */
+
 import { type ChildProcess, fork } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { rm } from 'node:fs';
 import { join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { killDescendants, measureProcesses, measureStorageMiB } from './limits.ts';
 
 export interface FunctionConfiguration {
@@ -69,9 +71,8 @@ export function startEnvironment(
     execArgv: [`--max-old-space-size=${configuration.memoryMiB}`],
     stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
   });
-  for (const stream of [child.stdout, child.stderr]) {
-    stream?.setEncoding('utf8').on('data', (text: string) => text.split('\n').filter(Boolean).forEach(log));
-  }
+  for (const input of [child.stdout, child.stderr])
+    if (input) createInterface({ input }).on('line', (line) => line && log(line));
   let alive = true;
   let busy = false;
   let idleSinceMs = Date.now();

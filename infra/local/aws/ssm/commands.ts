@@ -87,8 +87,8 @@ export function createCommands(
     });
     let stdout = '';
     let stderr = '';
-    child.stdout.on('data', (chunk: Buffer) => (stdout = (stdout + chunk).slice(0, stdoutLimit)));
-    child.stderr.on('data', (chunk: Buffer) => (stderr = (stderr + chunk).slice(0, stderrLimit)));
+    child.stdout.setEncoding('utf8').on('data', (chunk: string) => (stdout = (stdout + chunk).slice(0, stdoutLimit)));
+    child.stderr.setEncoding('utf8').on('data', (chunk: string) => (stderr = (stderr + chunk).slice(0, stderrLimit)));
     child.once('error', (error) => finish(invocation, 'Failed', -1, stdout, error.message));
     child.once('close', (code) => finish(invocation, code === 0 ? 'Success' : 'Failed', code ?? -1, stdout, stderr));
   }
