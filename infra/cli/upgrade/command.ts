@@ -1,6 +1,7 @@
 /** `etcd-appliance upgrade`: upgrades a cluster, and shows the progress by hop and member. */
 
 import { readBackup, readUpgrade } from '../../../tasks/aws/record.ts';
+import { isIdle } from '../../../tasks/upgrade/decide/direction.ts';
 import type { UpgradePlan } from '../../../tasks/upgrade/tasks.ts';
 import { readWaitOf } from '../executions/waitLines.ts';
 import { execute, watching } from '../operations/execute.ts';
@@ -16,7 +17,7 @@ import { screenOn } from '../shared/screen.ts';
 import { isForPerson, printOutcome } from '../shared/terminal.ts';
 import { reportOf } from './report.ts';
 import { reportText } from './reportText.ts';
-import { idleOutcome, isIdle, needsConsent, upgradeOutcome, upgradePlan } from './view.ts';
+import { idleOutcome, needsConsent, upgradeOutcome, upgradePlan } from './view.ts';
 import { watchUpgrade } from './watch.ts';
 
 export function parse(args: readonly string[]): Invocation {

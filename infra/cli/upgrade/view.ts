@@ -1,6 +1,6 @@
 /** The plan and the outcome of `upgrade` on a terminal. */
 import { sizeText } from '#model/data/volumeSpace.ts';
-import { compareVersions } from '#model/versions/versions.ts';
+import { directionWords, findDirection, isIdle } from '../../../tasks/upgrade/decide/direction.ts';
 import { changesMinor, selectChanged } from '../../../tasks/upgrade/decide/hop.ts';
 import { canReturn } from '../../../tasks/upgrade/decide/wayBack.ts';
 import type { Gate, UpgradePlan } from '../../../tasks/upgrade/tasks.ts';
@@ -14,12 +14,6 @@ import { aboutText, countText, durationText } from '../shared/text.ts';
 import { hopText, isAbandonment } from './plan.ts';
 import type { Report } from './report.ts';
 import { changeLines } from './reportText.ts';
-
-const goesBack = ({ from, to }: UpgradePlan) => compareVersions(to, from) < 0;
-
-export function isIdle(plan: UpgradePlan): boolean {
-  return plan.hops.length === 0 && plan.resumedFrom === null && !isAbandonment(plan);
-}
 
 export function idleOutcome({ cluster, to, warnings = [] }: UpgradePlan): Outcome {
   return {
@@ -53,7 +47,7 @@ export function upgradePlan(plan: UpgradePlan, input: Input, typed: Typed): Plan
     title: `${way}${resumedFrom === null ? '' : `, which began at ${resumedFrom}`}`,
     steps: hops.map((hop) => `etcd ${hopText(hop)}`),
     details: labelledLines([
-      ['Checks', hops.flatMap(({ gates }) => gates.map(describeGate))],
+      ['Checks', describeGates(hops.flatMap(({ gates }) => gates))],
       ['Alarms', (plan.alarmNotes ?? []).map(sentence)],
       ['Rollback', plan.pointOfNoReturn ? [sentence(plan.pointOfNoReturn)] : []],
       [
@@ -92,20 +86,23 @@ function findStrategy({ hops: [first] }: UpgradePlan, input: Input): 'inPlace' |
   return input.strategy === 'replace' ? 'replace' : 'inPlace';
 }
 
-/** A planned gate's reason is only the danger, so it needs the words that the upgrade averts it. */
-function describeGate({ state, reason }: Gate): string {
-  return sentence(`${state === 'met' ? 'Met' : 'The upgrade handles this itself'}: ${reason}`);
+/** A gate's reason is only the danger that it averts, which would hide what the plan loses. A pipe gets the reasons. */
+function describeGates(gates: readonly Gate[]): readonly string[] {
+  const met = gates.filter(({ state }) => state === 'met').length;
+  return gates.length === 0
+    ? []
+    : [`Conditions of etcd: ${met} met, ${gates.length - met} handled by the upgrade itself. --json lists them.`];
 }
 
 function wayText(plan: UpgradePlan): string {
   const { cluster, from, to } = plan;
-  if (from === to) return `complete the upgrade of cluster ${cluster} to etcd ${to}`;
-  return `${goesBack(plan) ? 'downgrade' : 'upgrade'} cluster ${cluster} from etcd ${from} to ${to}`;
+  if (from === to) return `complete the ${findDirection(plan)} of cluster ${cluster} to etcd ${to}`;
+  return `${findDirection(plan)} cluster ${cluster} from etcd ${from} to ${to}`;
 }
 
 function undoOf(plan: UpgradePlan, typed: Typed): readonly string[] {
   const { from, to, hops } = plan;
-  if (goesBack(plan)) return [typed('upgrade', '--to', from)];
+  if (findDirection(plan) === 'downgrade') return [typed('upgrade', '--to', from)];
   // A downgrade needs a recent patch release. The one at the start may be too old.
   const old = hops.find(changesMinor)?.from ?? from;
   if (canReturn({ from: old, to })) return [typed('upgrade', '--to', old)];
@@ -138,7 +135,9 @@ function resultOf({ outcome, plan, hops, tookMs }: Report): string {
   if (outcome === 'paused')
     return `Paused: ${countText(last?.number ?? 0, 'hop')} of ${last?.of} done. The upgrade holds the lock until you continue.`;
   if (plan === null) return `Upgraded, in ${durationText(tookMs)}.`;
-  const verb = last?.kind === 'rollBack' ? 'Rolled back' : goesBack(plan) ? 'Downgraded' : 'Upgraded';
+  const verb = directionWords[findDirection(plan)].done;
   const before = plan.from === plan.to ? '' : ` from etcd ${plan.from}`;
   return `${verb}: cluster ${plan.cluster}${before} to ${plan.to}, in ${durationText(tookMs)}.`;
 }
+
+export { isIdle };

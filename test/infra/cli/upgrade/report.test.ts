@@ -141,6 +141,8 @@ test.each<[Partial<UpgradePlan>, RegExp]>([
   [{}, /^Upgraded: /],
   [{ from: '3.7.4' }, /^Downgraded: /],
   [{ from: '3.6.18', hops: [plainHop('patch', '3.6.18', '3.6.17')] }, /^Downgraded: /],
+  [{ from: '3.6.17', hops: [plainHop('finish', '3.7.4', '3.6.17')] }, /^Downgraded: /],
+  [{ from: '3.7.4', hops: [plainHop('rollBack', '3.7.4', '3.6.17')] }, /^Rolled back: /],
   [{ from: '3.6.17', hops: [] }, /^Nothing to do: /],
   [{ from: '3.6.17', hops: [], resumedFrom: '2026-12-17T14:02:10Z' }, /^Upgraded: /],
 ])('on a terminal and in a pipe, the plan with %j has the result %s', (changes, result) => {
@@ -198,4 +200,10 @@ test('after a new plan, the table has a lost member with its successor', () => {
     `${second}  3.5.31  ->  3.5.36  ${second} was lost, now i-new`,
     `${leader}  3.5.31  ->  3.5.31`,
   ]);
+});
+
+test('the plan on a terminal does not list dangers that the upgrade averts, and that in a pipe does', () => {
+  const danger = 'does not start with v2 keys';
+  expect(JSON.stringify(upgradePlan(planWith({}), {}, typed))).not.toContain(danger);
+  expect(planText(planWith({}))).toContain(danger);
 });
