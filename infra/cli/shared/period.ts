@@ -3,7 +3,6 @@ import { parseArgs } from 'node:util';
 import { reader, readOption, Wrong } from '../../../tasks/input/readers.ts';
 import { isNow, readTime } from '../../../tasks/input/timeReaders.ts';
 import { refusal } from './options.ts';
-import { isTime, suggestQuotes } from './unquoted.ts';
 
 const text = { type: 'string' } as const;
 const options = { from: text, since: text, to: text, until: text };
@@ -35,8 +34,9 @@ export function respellPeriod(args: readonly string[], start: 'from' | 'since'):
   const respelled = [...args];
   for (const token of tokens.toReversed()) {
     if (token.kind !== 'option' || !Object.hasOwn(options, token.name)) continue;
-    const quoted = suggestQuotes(tokens, tokens.indexOf(token), isTime);
-    if (quoted !== null) throw refusal(`The value of ${token.rawName} needs quotes. Did you mean --${quoted}?`);
+    // `history` would take that word for its key.
+    if (args[token.index + (token.inlineValue ? 1 : 2)] === 'ago')
+      throw refusal(`The value of ${token.rawName} needs quotes. Did you mean ${token.rawName} '${token.value} ago'?`);
     const name = ['to', 'until'].includes(token.name) ? 'to' : start;
     const time = readOption(token.rawName, timeOrDuration, token.value ?? '');
     respelled.splice(token.index, token.inlineValue ? 1 : 2, `--${name}=${time}`);

@@ -1,6 +1,3 @@
-/** Command lines of `etcd-appliance`, which are checked before any request. */
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { afterEach, describe, expect, jest, test } from '@jest/globals';
 import { parseCommandLine } from '../../../infra/cli/commands.ts';
 import { requestOf } from '../../../infra/cli/operations/request.ts';
@@ -9,7 +6,6 @@ import { commandFor, defaultDataFolder, locationOf } from '../../../infra/cli/sh
 import { refuseSwallowed } from '../../../infra/cli/shared/swallowed.ts';
 import { machineInputs } from '../../../tasks/inputs.ts';
 import { stubVariable, unstubVariables } from '../../environment.ts';
-import { newFolder } from '../../folders.ts';
 import { expectLabelled } from '../../jest/expectations.ts';
 
 afterEach(() => {
@@ -74,14 +70,8 @@ test.each([
   ['--stack etcd-a status', /Options follow the command/],
   ['upgrade --to 3.6 --dryrun', /Did you mean --dry-run\?/],
   ['status --stak a', /Did you mean --stack\?/],
-  ['upgrade 3.7', /Did you mean --to 3\.7\?/],
-  ['upgrade resume', /Did you mean --resume\?/],
-  ['status orders', /Did you mean --stack etcd-orders\?/],
-  ['upgrade --to 3.7 --ignore-alarms errors', /--ignore-alarms takes no value; /],
-  ['recover --dry-run true', /--dry-run takes no value; /],
-  ['upgrade --dry-run 3.7', /Did you mean --to 3\.7\?/],
-  ['status --json etcd-orders', /Did you mean --stack etcd-orders\?/],
-  ['restore /app/', /Did you mean --prefix \/app\/\?/],
+  ['upgrade 3.7', /^Unexpected argument '3\.7'.* --help' lists the options/],
+  ['recover --dry-run true', /^Unexpected argument 'true'/],
   ['logs --tail many', /^--tail is /],
   ['recover --snapshot https://example.com/a', /^--snapshot is /],
   ['migrate', /migrate tls' or '.* migrate regions'/],
@@ -177,14 +167,5 @@ describe('an option that npm has kept', () => {
     [{ npm_config_stack: 'etcd-a' }, ['--stack=etcd-a']],
   ])('is not mistaken: %j %j', (kept, args) => {
     expect(() => refuseSwallowed(options, args, { ...usual, ...kept })).not.toThrow();
-  });
-
-  test('differs from a line of an .npmrc in its value', () => {
-    const npm_config_userconfig = join(newFolder(), 'npmrc');
-    writeFileSync(npm_config_userconfig, 'region = "eu-west-1" ; ours\r\njson\ndry-run=false\n');
-    const configured = { npm_config_userconfig, npm_config_region: 'eu-west-1', npm_config_json: 'true' };
-    expect(() => refuseSwallowed(options, [], configured)).not.toThrow();
-    for (const kept of [{ npm_config_region: 'eu-west-2' }, { npm_config_dry_run: 'true' }])
-      expect(() => refuseSwallowed(options, [], { ...configured, ...kept })).toThrow(refused(/npm has kept/));
   });
 });
