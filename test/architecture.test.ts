@@ -55,7 +55,7 @@ const rules: readonly Rule[] = [
       'valibot$',
     ),
   },
-  { who: /^tasks\/input\//, may: within(pure, 'tasks/input/', 'valibot$') },
+  { who: /^tasks\/input\//, may: within(pure, 'tasks/input/', 'valibot$', 'fastest-levenshtein$') },
   {
     who: /^tasks\/aws\//,
     may: within(
@@ -65,6 +65,7 @@ const rules: readonly Rule[] = [
       'agent/(protocol|host/errors|clients/officialReleases)',
       '@aws-sdk/',
       'node:(crypto|https|stream)',
+      'p-map$',
     ),
   },
   {
@@ -74,7 +75,7 @@ const rules: readonly Rule[] = [
   // Restores run a separate etcd, with the agent's code.
   {
     who: /^tasks\/recovery\/(?!decide)/,
-    may: within(pure, 'tasks/', 'agent/(protocol|restore/|storage/|host/|clients/etcd/)', 'node:'),
+    may: within(pure, 'tasks/', 'agent/(protocol|restore/|storage/|host/|clients/etcd/)', 'node:', 'p-map$'),
   },
   { who: /^tasks\//, may: within(pure, 'tasks/', 'agent/(protocol|host/errors)', 'node:') },
   { who: /^workflows\//, may: within(pure, 'workflows/', 'tasks/operations.ts', 'aws-cdk-lib', 'constructs') },

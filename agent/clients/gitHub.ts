@@ -58,7 +58,7 @@ async function requestOnce(url: string, { stalledMs, deadline }: DownloadLimits)
   let timer: NodeJS.Timeout | undefined;
   try {
     return await new Promise<IncomingMessage>((resolve, reject) => {
-      const agent = new Agent({ proxyEnv: readProxyVariables(), timeout: stalledMs });
+      const agent = new Agent({ proxyEnv: process.env, timeout: stalledMs });
       const outgoing = request(url, { method: 'GET', agent, signal: deadline });
       timer = setTimeout(() => {
         reject(new Error(describeStall(stalledMs)));
@@ -88,14 +88,3 @@ function readBody(response: IncomingMessage, url: string, { stalledMs }: Downloa
 }
 
 const describeStall = (stalledMs: number): string => `no data for ${stalledMs / 1000} s`;
-
-/** Returns the variables as Node needs them. It accepts what curl does: `HOST:PORT`, and a domain for all its hosts. */
-export function readProxyVariables(): Readonly<Record<string, string>> {
-  const proxy = process.env.https_proxy || process.env.HTTPS_PROXY;
-  if (!proxy) return {};
-  const exceptions = (process.env.no_proxy || process.env.NO_PROXY || '').split(/[\s,]+/);
-  return {
-    HTTPS_PROXY: proxy.includes('://') ? proxy : `http://${proxy}`,
-    NO_PROXY: exceptions.flatMap((host) => (/^[a-z]/i.test(host) ? [host, `.${host}`] : host)).join(),
-  };
-}

@@ -22,14 +22,8 @@ import { dirname, join, resolve } from 'node:path';
 export function writeDurably(path: string, content: string | Buffer, mode = 0o600): void {
   makeFolder(dirname(path));
   const fresh = `${path}.new`;
-  const file = openSync(fresh, 'w', mode);
-  try {
-    // Unlike writeSync, it fails if the volume has space for only a part.
-    writeFileSync(file, content);
-    fsyncSync(file);
-  } finally {
-    closeSync(file);
-  }
+  // Node 24 ignores `flush` for a string (lib/fs.js: the fast path of writeFileSync).
+  writeFileSync(fresh, typeof content === 'string' ? Buffer.from(content) : content, { mode, flush: true });
   renameDurably(fresh, path);
 }
 

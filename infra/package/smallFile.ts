@@ -6,7 +6,7 @@ import { Fault } from '#model/reports/faults.ts';
 const mostMiB = 16;
 
 /**
- * Returns the text of a file. It counts the bytes that arrive, because a pipe reports no size.
+ * Returns the text of a file, without a byte order mark. It counts the bytes that arrive, because a pipe reports no size.
  * @throws Fault `InvalidInput` above the limit, or the error of reading the file
  */
 export function readSmallFile(file: string): string {
@@ -15,7 +15,7 @@ export function readSmallFile(file: string): string {
   try {
     for (let filled = 0; filled < content.length; ) {
       const bytes = readSync(descriptor, content, filled, content.length - filled, null);
-      if (bytes === 0) return content.toString('utf8', 0, filled);
+      if (bytes === 0) return new TextDecoder().decode(content.subarray(0, filled));
       filled += bytes;
     }
   } finally {

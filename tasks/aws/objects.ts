@@ -18,8 +18,8 @@ import {
   type S3ServiceException,
   UploadPartCopyCommand,
 } from '@aws-sdk/client-s3';
+import pMap from 'p-map';
 import { fallBackTo } from '../../agent/host/errors.ts';
-import { inParallel } from '../shared/parallel.ts';
 import { createAccountCache, inOwnRegion, perRegion } from './clients.ts';
 import { environment } from './environment.ts';
 
@@ -82,8 +82,7 @@ export async function copyFrom(
     return { PartNumber, ETag: CopyPartResult?.ETag };
   }
   const numbers = Array.from({ length: Math.ceil(bytes / partBytes) }, (_, at) => at + 1);
-  const Parts: CompletedPart[] = [];
-  for await (const part of inParallel(numbers, copiedParts.atOnce, copyPart)) Parts.push(part);
+  const Parts = await pMap(numbers, copyPart, { concurrency: copiedParts.atOnce });
   await client().send(new CompleteMultipartUploadCommand({ Bucket, Key, UploadId, MultipartUpload: { Parts } }));
 }
 
@@ -160,7 +159,7 @@ const deletedAtOnce = 64;
 export async function deleteObjects(keys: readonly string[]): Promise<void> {
   const Bucket = environment('BUCKET');
   const remove = (Key: string) => client().send(new DeleteObjectCommand({ Bucket, Key }));
-  for await (const _ of inParallel(keys, deletedAtOnce, remove));
+  await pMap(keys, remove, { concurrency: deletedAtOnce });
 }
 
 export interface Listing {

@@ -5,6 +5,7 @@
 import { webcrypto } from 'node:crypto';
 import type { CertificateContents } from './decide/certificateContents.ts';
 import {
+  AsnEcSignatureFormatter,
   AuthorityKeyIdentifierExtension,
   BasicConstraintsExtension,
   ExtendedKeyUsage,
@@ -113,29 +114,7 @@ function randomSerial(): string {
 function signingCrypto(sign: Sign): Crypto {
   const subtle = {
     sign: async (_algorithm: unknown, _key: unknown, message: ArrayBuffer) =>
-      Uint8Array.from(withoutDer(await sign(new Uint8Array(message)))).buffer,
+      new AsnEcSignatureFormatter().toWebSignature(ecdsa, Uint8Array.from(await sign(new Uint8Array(message)))),
   };
   return { ...crypto, subtle: subtle as unknown as SubtleCrypto };
-}
-
-const scalarBytes = 32;
-
-/** Converts an `Ecdsa-Sig-Value` to r and s of 32 bytes each (IEEE P1363). */
-export function withoutDer(signature: Uint8Array): Buffer {
-  const der = Buffer.from(signature);
-  const r = readInteger(der, 2);
-  const s = readInteger(der, r.end);
-  if (der[0] !== 0x30 || der[1] !== der.length - 2 || s.end !== der.length)
-    throw new Error('KMS returned an ECDSA signature that is not the DER of two integers');
-  return Buffer.concat([r.bytes, s.bytes]);
-}
-
-function readInteger(der: Buffer, at: number): { bytes: Buffer; end: number } {
-  const length = der[at + 1] ?? 0;
-  const end = at + 2 + length;
-  const digits = der.subarray(at + 2, end);
-  const significant = digits[0] === 0 ? digits.subarray(1) : digits;
-  if (der[at] !== 0x02 || digits.length !== length || significant.length > scalarBytes)
-    throw new Error('KMS returned an ECDSA signature that is not the DER of two integers');
-  return { bytes: Buffer.concat([Buffer.alloc(scalarBytes - significant.length), significant]), end };
 }

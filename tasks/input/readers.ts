@@ -2,6 +2,7 @@
  * Reads values as people type them, for settings, options and the inputs of state machines. A reader is a valibot
  * schema. The message of its issue continues "allowed: ", and ends with the cause and the nearest right form. Pure.
  */
+import { distance } from 'fastest-levenshtein';
 import * as v from 'valibot';
 import { Fault } from '#model/reports/faults.ts';
 import { regionName } from '#model/rules/regions.ts';
@@ -116,22 +117,10 @@ export function list<Item extends v.GenericSchema>(item: Item, allowed: string) 
 export function findNearest(typed: string, candidates: readonly string[]): string | null {
   const word = normalizeWord(typed).slice(0, longestShown);
   const [best] = candidates
-    .map((candidate) => ({ candidate, edits: countEdits(word, normalizeWord(candidate)) }))
+    .map((candidate) => ({ candidate, edits: distance(word, normalizeWord(candidate)) }))
     .sort((a, b) => a.edits - b.edits);
   if (best !== undefined && best.edits <= word.length / 3) return best.candidate;
   return candidates.find((candidate) => word.length >= 3 && normalizeWord(candidate).startsWith(word)) ?? null;
-}
-
-/** Levenshtein distance. */
-function countEdits(a: string, b: string): number {
-  let row = Array.from({ length: b.length + 1 }, (_, index) => index);
-  for (const [line, letter] of [...a].entries()) {
-    const above = row;
-    row = [line + 1];
-    for (let at = 0; at < b.length; at++)
-      row.push(Math.min((row[at] ?? 0) + 1, (above[at + 1] ?? 0) + 1, (above[at] ?? 0) + Number(letter !== b[at])));
-  }
-  return row[b.length] ?? 0;
 }
 
 /** Returns a sentence; an empty one for null. */

@@ -69,12 +69,12 @@ const download = `
   import { S3Client } from '@aws-sdk/client-s3';
   import { openBucket } from './infra/cli/archive/bucket.ts';
   import { localOutputs } from './infra/cli/shared/outputs.ts';
-  import { inParallel } from './tasks/shared/parallel.ts';
+  import pMap from 'p-map';
   const [, folder, count] = process.argv;
   const { BucketName } = localOutputs(folder);
   const [bucket, keys] = [openBucket(new S3Client({}), BucketName), []];
   for await (const { key } of bucket.list('')) if (keys.push(key) >= count) break;
-  for await (const _ of inParallel(keys, 24, async (key) => (await bucket.open(key)).toArray()));`;
+  await pMap(keys, async (key) => void (await (await bucket.open(key)).toArray()), { concurrency: 24 });`;
 
 async function measure(hours: number, name: string, args: readonly string[]): Promise<string> {
   const { stdout, seconds, cpuSeconds, peakMiB } = await runMeasured(args);

@@ -50,8 +50,7 @@ function contextOf({ context = {} }: Values): Values {
 }
 
 function readObject(file: string): Values {
-  // Editors on Windows write a byte order mark, which the CDK accepts.
-  const content: unknown = JSON.parse(readSmallFile(file).replace(/^\uFEFF/, ''));
+  const content: unknown = JSON.parse(readSmallFile(file));
   if (!isPlainObject(content)) throw new Fault('InvalidInput', `${file} must contain an object`);
   return content;
 }

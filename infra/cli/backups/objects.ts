@@ -1,8 +1,8 @@
 /** Reads the archive in the cluster's bucket. */
 import { GetObjectCommand, paginateListObjectsV2, type S3Client } from '@aws-sdk/client-s3';
+import { pMapIterable } from 'p-map';
 import { logPartsAfter } from '#model/formats/archive.ts';
 import { parseBackupKeys } from '../../../tasks/recovery/decide/archivedState.ts';
-import { inParallel } from '../../../tasks/shared/parallel.ts';
 import { findRestorablePeriods } from './periods.ts';
 import { backupsText, type StoredObject } from './text.ts';
 
@@ -14,7 +14,7 @@ export async function describeArchive(client: S3Client, bucket: string, format =
   // Only all keys show that the log has no gap. A busy cluster has hundreds of pages, which are listed at the same time.
   async function* listLog(): AsyncGenerator<readonly string[]> {
     const list = (range: Range) => listRange(client, bucket, log.key, range);
-    for await (const parts of inParallel(divideLog(backupKeys), listsAtOnce, list)) {
+    for await (const parts of pMapIterable(divideLog(backupKeys), list, { concurrency: listsAtOnce })) {
       for (const { bytes } of parts) log.bytes += bytes;
       yield parts.map(({ key }) => key);
     }

@@ -1,5 +1,6 @@
 /** Finds the periods of which a restore accepts every second. */
 import { gunzipSync } from 'node:zlib';
+import pMap from 'p-map';
 import { buildTimeline, joinTimelines, type UntimedStretch } from '#model/data/timeline.ts';
 import { type ArchivedBackupKey, decodeParts, type LogPartKey } from '#model/formats/archive.ts';
 import { healthKeys } from '../../../agent/clients/etcd/etcdClient.ts';
@@ -12,7 +13,6 @@ import {
   splitPeriods,
   type UncertainPart,
 } from '../../../tasks/recovery/decide/restorablePeriods.ts';
-import { inParallel } from '../../../tasks/shared/parallel.ts';
 import { adviseOnDenial } from '../shared/denial.ts';
 
 export interface Restorable {
@@ -43,7 +43,6 @@ export async function findRestorablePeriods(
   const { periods, uncertain: uncertainParts } = survey.end();
   const read = async ({ key, first }: LogPartKey) =>
     joinTimelines(decodeParts(gunzipSync(await get(key))).map((part) => buildTimeline(part, first, healthKeys)));
-  const stretches: UntimedStretch[] = [];
   const unread: string[] = [];
   const readStretches = (uncertain: UncertainPart) =>
     readUntimedStretches(uncertain, read).catch((error: Error) => {
@@ -51,7 +50,7 @@ export async function findRestorablePeriods(
       unread.push(`${uncertain.parts[uncertain.position]?.key}: ${why}`);
       return [uncertain];
     });
-  for await (const found of inParallel(uncertainParts, atOnce, readStretches)) stretches.push(...found);
+  const stretches: UntimedStretch[] = (await pMap(uncertainParts, readStretches, { concurrency: atOnce })).flat();
   return { periods: splitPeriods(periods, stretches, backups), untimed: stretches.length - unread.length, unread };
 }
 

@@ -2,9 +2,9 @@
 import { execFile } from 'node:child_process';
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { DescribeRegionsCommand, EC2Client } from '@aws-sdk/client-ec2';
+import pMap from 'p-map';
 import type { Problem } from '#model/reports/problems.ts';
 import { readItem } from '../../../tasks/aws/items.ts';
-import { inParallel } from '../../../tasks/shared/parallel.ts';
 import { tableName } from '../../cdk/names.ts';
 import { callerArn } from '../clientCertificate/ask.ts';
 import { say } from '../shared/invocation.ts';
@@ -60,14 +60,8 @@ export async function listClusters(
   const enabled = only === null ? await ec2.send(new DescribeRegionsCommand({})).catch(skip('other regions')) : null;
   const regions = enabled?.Regions?.flatMap(({ RegionName }) => RegionName ?? []) ?? [await ec2.config.region()];
   const found = await Promise.all(regions.sort().map((region) => clusterStacks(region).catch(skip(region))));
-  const clusters: Listed[] = [];
-  for await (const one of inParallel(
-    found.flatMap((stacks) => stacks ?? []),
-    clustersAtOnce,
-    readCluster,
-  ))
-    clusters.push(one);
-  return { clusters, unread };
+  const stacks = found.flatMap((ofRegion) => ofRegion ?? []);
+  return { clusters: await pMap(stacks, readCluster, { concurrency: clustersAtOnce }), unread };
 }
 
 async function readCluster({ name: stack, region, cluster, outputs }: HomeStack): Promise<Listed> {

@@ -1,8 +1,9 @@
 /** Lets local functions and instances reach GitHub as this machine does. */
-import { readProxyVariables } from '../../../agent/clients/gitHub.ts';
 
 /** Returns the variables that they inherit. Their calls to the local AWS and to etcd use no proxy. */
 export function readInternetVariables(): Readonly<Record<string, string>> {
-  const { NODE_EXTRA_CA_CERTS } = process.env;
-  return { ...readProxyVariables(), ...(NODE_EXTRA_CA_CERTS && { NODE_EXTRA_CA_CERTS }) };
+  const isInherited = (name: string) => /^(https_proxy|no_proxy|node_extra_ca_certs)$/i.test(name);
+  return Object.fromEntries(
+    Object.entries(process.env as Record<string, string>).filter(([name]) => isInherited(name)),
+  );
 }

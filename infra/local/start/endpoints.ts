@@ -8,6 +8,7 @@ import type { IdentityFiles } from '../../cli/clientCertificate/issue.ts';
 import { commandFor } from '../../cli/shared/clusterLocation.ts';
 import { output } from '../../cli/shared/outputs.ts';
 import { isForPerson } from '../../cli/shared/terminal.ts';
+import { shellWords } from '../../cli/shared/text.ts';
 import type { DnsServer } from '../aws/dns/index.ts';
 
 export interface Endpoints {
@@ -99,7 +100,9 @@ function clientCommands(
   operator: IdentityFiles | undefined,
   folder: string,
 ): readonly string[] {
-  const [ca, own, key] = operator ? [operator.authorities, operator.certificate, operator.key].map(quoted) : [];
+  const [ca, own, key] = operator
+    ? [operator.authorities, operator.certificate, operator.key].map((path) => shellWords([path]))
+    : [];
   return [
     `  export ETCDCTL_ENDPOINTS=${urls.join(',')}`,
     ...(operator ? [`  export ETCDCTL_CACERT=${ca} ETCDCTL_CERT=${own} ETCDCTL_KEY=${key}`] : []),
@@ -107,9 +110,4 @@ function clientCommands(
     `  ${isForPerson() ? commandFor({ data: folder }, 'etcdctl') : 'etcdctl'} endpoint status`,
     `  curl ${operator ? `--cacert ${ca} --cert ${own} --key ${key} ` : ''}${urls[0]}/version`,
   ];
-}
-
-/** Quotes a path for a shell if necessary. */
-function quoted(path: string): string {
-  return /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", `'\\''`)}'`;
 }

@@ -1,6 +1,7 @@
 /** Reads the archive in the cluster's bucket. */
 
 import { gunzipSync } from 'node:zlib';
+import { pMapIterable } from 'p-map';
 import type { LastBackup } from '#model/data/backups.ts';
 import { buildTimeline, type Timeline } from '#model/data/timeline.ts';
 import {
@@ -19,7 +20,6 @@ import { hashStream } from '../../../agent/host/checksums.ts';
 import { environment, functionMemoryBytes } from '../../aws/environment.ts';
 import { getObject, listKeys, openObject, putObject, readObjectBytes } from '../../aws/objects.ts';
 import { readBootstrap } from '../../aws/record.ts';
-import { inParallel } from '../../shared/parallel.ts';
 import { type ArchivedState, parsePartKeys } from '../decide/archivedState.ts';
 import { DamagedObject } from './damage.ts';
 
@@ -142,7 +142,7 @@ export async function readTimeline(part: LogPartKey, bucket?: string): Promise<T
  * @throws DamagedObject for the first part that is damaged; Error if S3 does not answer
  */
 export async function verifyParts(parts: readonly LogPartKey[], bucket?: string): Promise<void> {
-  for await (const _ of inParallel(parts, limitPartsInMemory(32), (part) => readPart(part, bucket)));
+  for await (const _ of pMapIterable(parts, (part) => readPart(part, bucket), limitPartsInMemory(32)));
 }
 
 /**
@@ -171,8 +171,8 @@ export async function readStateRelease(
  * Returns how many parts of the log, of up to 8 MiB each, may be in memory at the same time.
  * @param most the limit in a function with the default memory
  */
-export function limitPartsInMemory(most: number): number {
-  return Math.min(most, Math.ceil((most * functionMemoryBytes()) / (3_008 * 1024 ** 2)));
+export function limitPartsInMemory(most: number): { readonly concurrency: number } {
+  return { concurrency: Math.min(most, Math.ceil((most * functionMemoryBytes()) / (3_008 * 1024 ** 2))) };
 }
 
 /** Size of the merged objects, which an instance reads as a whole. */
@@ -219,7 +219,11 @@ export async function mergeLog(
     buffered = [];
     bufferedBytes = 0;
   };
-  for await (const { content } of inParallel(parts, limitPartsInMemory(64), (part) => readCheckedPart(part, bucket))) {
+  for await (const { content } of pMapIterable(
+    parts,
+    (part) => readCheckedPart(part, bucket),
+    limitPartsInMemory(64),
+  )) {
     // gzip files that follow each other are one file (RFC 1952, 2.2).
     buffered.push(content);
     bufferedBytes += content.length;

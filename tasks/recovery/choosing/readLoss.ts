@@ -1,5 +1,6 @@
 /** Reads what the sources know of writes that the chosen data lacks. decide/loss.ts compares. */
 
+import { pMapIterable } from 'p-map';
 import type { LastBackup } from '#model/data/backups.ts';
 import { getRecordedCoverage } from '#model/data/coverage.ts';
 import { compareWithNotes, type LateArchive } from '#model/data/overdueWrites.ts';
@@ -10,7 +11,6 @@ import { parseEntryPlace } from '#storage/wal/records.ts';
 import { healthKeys } from '../../../agent/clients/etcd/etcdClient.ts';
 import { fallBackTo } from '../../../agent/host/errors.ts';
 import { listPresences, type RecordPlace, readBackup } from '../../aws/record.ts';
-import { inParallel } from '../../shared/parallel.ts';
 import { limitPartsInMemory, listPartsAfter, readClusterToken, readDescription, readPart } from '../archive/archive.ts';
 import { openUsableArchive } from '../archive/usableArchive.ts';
 import { type ArchivedState, getLastArchivedIndex, parseBackupKeys } from '../decide/archivedState.ts';
@@ -208,7 +208,7 @@ async function countParts(parts: readonly LogPartKey[], end: LogEnd | null, buck
   const read = async (key: LogPartKey) => ({ key, part: await readPart(key, bucket).catch(fallBackTo(null)) });
   const counted = new Map<string, CountedPart>();
   let revision: number | null = null;
-  for await (const { key, part } of inParallel(selected, limitPartsInMemory(16), read)) {
+  for await (const { key, part } of pMapIterable(selected, read, limitPartsInMemory(16))) {
     if (part === null) continue;
     counted.set(key.key, countPart(key, part, end));
     revision = part.marks.findLast((mark) => mark.revision !== undefined)?.revision ?? revision;

@@ -1,9 +1,10 @@
 /** Finds the state of a revision in the archive. etcd reports revisions with its log from 3.4 on. */
+
+import { pMapIterable } from 'p-map';
 import { exactMs } from '#model/data/timeline.ts';
 import type { ArchivedBackupKey } from '#model/formats/archive.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { isOlderMinor } from '#model/versions/versions.ts';
-import { inParallel } from '../../shared/parallel.ts';
 import { readDescription, readPart } from '../archive/archive.ts';
 import { ignoreDamage } from '../archive/damage.ts';
 import type { UsableArchive } from '../archive/usableArchive.ts';
@@ -114,11 +115,10 @@ async function findBackupBefore(revision: number, archive: UsableArchive): Promi
   /** The newest backup that can be before the revision. A damaged description does not tell. */
   let newest: ArchivedBackupKey | null = null;
   // Not a binary search: a recovery that could not raise the revisions uses them again.
-  for await (const { backup, description } of inParallel(
-    parseBackupKeys(keys).toReversed(),
-    descriptionsAtOnce,
-    describe,
-  )) {
+  const newestFirst = parseBackupKeys(keys).toReversed();
+  for await (const { backup, description } of pMapIterable(newestFirst, describe, {
+    concurrency: descriptionsAtOnce,
+  })) {
     if ((description?.lastRevision ?? 0) > revision) {
       newest = null;
       continue;

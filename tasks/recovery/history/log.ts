@@ -1,6 +1,7 @@
 /** Streams the archived log of a period, from the backup before it: each entry once, and a note for what is missing. */
 import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';
+import { pMapIterable } from 'p-map';
 import {
   type ArchivedBackupKey,
   decodeParts,
@@ -12,7 +13,6 @@ import {
 } from '#model/formats/archive.ts';
 import type { LogRecord } from '#storage/wal/records.ts';
 import { describeError } from '../../../agent/host/errors.ts';
-import { inParallel } from '../../shared/parallel.ts';
 import type { Bucket } from './bucket.ts';
 
 /** Epoch milliseconds. */
@@ -140,10 +140,10 @@ async function* readParts(
     const backup = backups.findLast((one) => one.archive === archive.id && one.atMs <= fromMs);
     const { keys, atOnce } = await listParts(bucket, archive, backup, toMs);
     let nextIndex = backup === undefined ? 0 : backup.from + 1;
-    for await (const [key, content] of inParallel(
+    for await (const [key, content] of pMapIterable(
       keys.filter(({ atMs }) => atMs >= skippedBeforeMs),
-      atOnce,
       async (key) => [key, await download(bucket, key)] as const,
+      { concurrency: atOnce },
     )) {
       // A new leader repeats entries.
       if (key.last < nextIndex) continue;

@@ -1,9 +1,9 @@
 /** Compares the revision of a restored state with those that the members have reported. It reads no keys. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { pMapIterable } from 'p-map';
 import { joinTimelines, type Timeline } from '#model/data/timeline.ts';
 import type { LogPartKey, Mark } from '#model/formats/archive.ts';
 import { readArchive } from '../../aws/record.ts';
-import { inParallel } from '../../shared/parallel.ts';
 import {
   limitPartsInMemory,
   listPartsSince,
@@ -85,7 +85,7 @@ async function replayUntil(state: StateToRestore, index: number): Promise<number
 async function readJoinedTimeline(parts: readonly LogPartKey[], bucket?: string): Promise<Timeline> {
   const read = (part: LogPartKey) => readTimeline(part, bucket);
   const timelines: Timeline[] = [];
-  for await (const timeline of inParallel(parts, limitPartsInMemory(8), read)) timelines.push(timeline);
+  for await (const timeline of pMapIterable(parts, read, limitPartsInMemory(8))) timelines.push(timeline);
   return joinTimelines(timelines);
 }
 

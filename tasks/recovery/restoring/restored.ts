@@ -1,5 +1,6 @@
 /** Restores a state of the archive in a temporary folder, and runs a separate etcd with it. */
 import { join } from 'node:path';
+import { pMapIterable } from 'p-map';
 import type { LastBackup } from '#model/data/backups.ts';
 import { type DataSize, sizeOfBackup, sizeText } from '#model/data/volumeSpace.ts';
 import { peerUrl } from '#model/dns/addresses.ts';
@@ -24,7 +25,6 @@ import {
 } from '../../../agent/restore/storedData.ts';
 import { functionMemoryBytes } from '../../aws/environment.ts';
 import { openObject } from '../../aws/objects.ts';
-import { inParallel } from '../../shared/parallel.ts';
 import { limitPartsInMemory, readDescription, readPart, readStateRelease, rethrowMissing } from '../archive/archive.ts';
 import { DamagedObject } from '../archive/damage.ts';
 import type { ArchivedState } from '../decide/archivedState.ts';
@@ -230,6 +230,6 @@ function checkMemory(size: DataSize, isOptional = false): string | null {
 }
 
 async function* readEntries(parts: readonly LogPartKey[], bucket?: string): AsyncGenerator<readonly LogRecord[]> {
-  for await (const { entries } of inParallel(parts, limitPartsInMemory(32), (part) => readPart(part, bucket)))
+  for await (const { entries } of pMapIterable(parts, (part) => readPart(part, bucket), limitPartsInMemory(32)))
     yield entries;
 }

@@ -30,8 +30,7 @@ async function useProxy(serve: (client: Socket) => void) {
   stubVariable('HTTPS_PROXY', `http://user:secret@127.0.0.1:${(proxy.address() as AddressInfo).port}`);
 }
 
-test('a file comes through the proxy, also if that is written without its scheme', async () => {
-  stubVariable('HTTPS_PROXY', process.env.HTTPS_PROXY?.replace('http://', ''));
+test('a file comes through the proxy', async () => {
   expect([await download(), await download({}, `${url}.missing`)]).toEqual(['content', null]);
 });
 

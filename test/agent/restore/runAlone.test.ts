@@ -1,6 +1,8 @@
 /** The run of etcd with restored data, with a fake process and fake time. */
+
 import childProcess from 'node:child_process';
 import { EventEmitter } from 'node:events';
+import { PassThrough } from 'node:stream';
 import { expect, jest, test } from '@jest/globals';
 import { NotLoaded } from '../../../agent/restore/loadFailures.ts';
 import { runAlone } from '../../../agent/restore/runAlone.ts';
@@ -13,7 +15,7 @@ function setUp(...answers: Answer[]) {
   useTimersWithSleep();
   const requests = answerRequests(() => answers.shift() ?? new Error('refused'));
   const etcd = Object.assign(new EventEmitter(), {
-    stderr: new EventEmitter(),
+    stderr: new PassThrough(),
     exitCode: null as number | null,
     kill: () => setTimeout(() => exit(0), 500),
   });

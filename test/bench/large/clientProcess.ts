@@ -7,11 +7,11 @@ import { json } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type CompletedPart, S3, type S3ClientConfig } from '@aws-sdk/client-s3';
+import pMap from 'p-map';
 import { readBytes } from '#storage/wal/damage.ts';
 import { callEtcd } from '../../../agent/clients/etcd/etcdCall.ts';
 import { presentToEtcd } from '../../../agent/clients/etcd/etcdHttp.ts';
 import type { TlsIdentity } from '../../../agent/clients/http.ts';
-import { inParallel } from '../../../tasks/shared/parallel.ts';
 
 interface Fill {
   readonly kind: 'fill';
@@ -52,7 +52,7 @@ async function fill({ member, identity, sizeMiB }: Fill): Promise<void> {
     }
   }
   const transactions = countUpTo((sizeMiB * values.perMiB) / values.perTransaction);
-  for await (const _ of inParallel(transactions, values.writers, commit));
+  await pMap(transactions, commit, { concurrency: values.writers });
 }
 
 async function upload({ client, place, file }: Transfer): Promise<void> {
@@ -64,8 +64,7 @@ async function upload({ client, place, file }: Transfer): Promise<void> {
     const { ETag } = await s3.uploadPart({ ...place, UploadId, PartNumber: at + 1, Body });
     return { PartNumber: at + 1, ETag };
   }
-  const Parts: CompletedPart[] = [];
-  for await (const part of inParallel(countUpTo(size / parts.bytes), parts.atOnce, send)) Parts.push(part);
+  const Parts = await pMap(countUpTo(size / parts.bytes), send, { concurrency: parts.atOnce });
   await s3.completeMultipartUpload({ ...place, UploadId, MultipartUpload: { Parts } });
   await content.close();
 }

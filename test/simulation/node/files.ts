@@ -35,6 +35,7 @@ export function filesOf(owner: SimulatedProcess): { readonly fs: object; readonl
       return Object.assign(real(path, ...args.slice(1)) ?? {}, { size });
     // Real processes delete cached files that seem old.
     if (name === 'utimesSync') return real(path, new Date(), new Date());
+    if (name === 'writeFileSync' && typeof args[2] === 'object') args[2] = { ...args[2], flush: false };
     if (pairs.has(name)) args[1] = here(args[1]);
     return machine.proc(name, path) ?? real(path, ...args.slice(1));
   }

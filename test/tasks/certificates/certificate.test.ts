@@ -4,11 +4,9 @@ import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { connect, createServer, type TLSSocket } from 'node:tls';
 import { beforeAll, describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
-import { makeCertificate, withoutDer } from '../../../tasks/certificates/certificate.ts';
+import { makeCertificate } from '../../../tasks/certificates/certificate.ts';
 import { buildInstanceContents } from '../../../tasks/certificates/decide/certificateContents.ts';
 import { type Extension, X509Certificate as Parsed } from '../../../tasks/certificates/library.ts';
-import { forAll } from '../../forAll.ts';
 import { createTestAuthority, type KeyAndCertificate, type TestAuthority } from './testAuthority.ts';
 
 const instance = { instanceId: 'i-0123456789abcdef0', address: '127.0.0.1', domain: 'etcd.etcd.internal' };
@@ -124,40 +122,4 @@ describe('a handshake', () => {
     await expect(handshake(authority.certificate, await other.issue('client', instance))).rejects.toThrow();
     await expect(handshake(authority.certificate, ended)).rejects.toThrow();
   });
-});
-
-test('signatures are decoded from DER without loss', () => {
-  const scalar = fc.bigInt({ min: 1n, max: 2n ** 256n - 1n });
-  const integer = (value: bigint) => {
-    const hex = value.toString(16);
-    const bytes = Buffer.from(hex.length % 2 === 0 ? hex : `0${hex}`, 'hex');
-    const positive = (bytes[0] ?? 0) > 0x7f ? Buffer.concat([Buffer.from([0]), bytes]) : bytes;
-    return Buffer.concat([Buffer.from([2, positive.length]), positive]);
-  };
-  forAll(scalar, scalar, (r, s) => {
-    const content = Buffer.concat([integer(r), integer(s)]);
-    const plain = withoutDer(Buffer.concat([Buffer.from([0x30, content.length]), content]));
-    expect([plain.subarray(0, 32), plain.subarray(32)].map((half) => BigInt(`0x${half.toString('hex')}`))).toEqual([
-      r,
-      s,
-    ]);
-  });
-  forAll(fc.uint8Array({ maxLength: 80 }), (bytes) => {
-    try {
-      expect(withoutDer(bytes)).toHaveLength(64);
-    } catch (error) {
-      expect((error as Error).message).toContain('not the DER');
-    }
-  });
-});
-
-test.each([
-  ['is no sequence', '3106020101020102'],
-  ['has a wrong length', '3007020101020102'],
-  ['has a byte after its integers', '300702010102010200'],
-  ['has a value that is no integer', '3006020101040102'],
-  ['ends within an integer', '3006020101020202'],
-  ['has an integer of 33 bytes', `30260201010221${'01'.repeat(33)}`],
-])('a signature that %s is rejected', (_what, hex) => {
-  expect(() => withoutDer(Buffer.from(hex, 'hex'))).toThrow('not the DER of two integers');
 });

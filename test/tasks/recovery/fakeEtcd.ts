@@ -1,10 +1,12 @@
 /** A backup that can be restored, and a fake of the etcd process that runs with the restored data. */
+
 import childProcess from 'node:child_process';
 import { hash } from 'node:crypto';
 import { EventEmitter } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
 import http from 'node:http';
 import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
 import { latestPatch } from '#model/versions/minors.ts';
 import { readLogState } from '#storage/wal/state.ts';
 import { replace } from '../../fakes/builtins.ts';
@@ -56,7 +58,7 @@ export function fakeEtcd({
     const etcd = new EventEmitter();
     const signalCode = isKilled ? 'SIGKILL' : null;
     return Object.assign(etcd, {
-      stderr: new EventEmitter(),
+      stderr: new PassThrough(),
       exitCode: null,
       signalCode,
       kill: () => etcd.emit('close'),

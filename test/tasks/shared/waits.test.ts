@@ -5,7 +5,6 @@ import { sendToAgent } from '../../../tasks/aws/runCommand.ts';
 import type { MemberChange } from '../../../tasks/shared/decide/nextMember.ts';
 import { dispatch } from '../../../tasks/shared/dispatch.ts';
 import { chooseNextMember } from '../../../tasks/shared/nextMember.ts';
-import { inParallel } from '../../../tasks/shared/parallel.ts';
 import { retryTransientProblems } from '../../../tasks/shared/queryAgents.ts';
 import { awaitHealthyCluster } from '../../../tasks/shared/resumable.ts';
 import type { LockHolder } from '../../../tasks/shared/tasks.ts';
@@ -147,18 +146,4 @@ test('the log line of a task has its duration', async () => {
   await dispatch<never>(handlers, { ...about, redrives: 0, input: { old: { name: 'i-1' } } });
   const line = { at: startedAt, ...about, member: 'i-1', ms: 250, outcome: 'succeeded' };
   expect(write.mock.calls).toEqual([[`${JSON.stringify(line)}\n`]]);
-});
-
-test('parallel work is limited, and its results and errors keep the order of the items', async () => {
-  const events: string[] = [];
-  const results = inParallel([1, 2, 3, 4, 5], 2, async (item) => {
-    events.push(`start ${item}`);
-    if (item === 3) throw new Error('the third fails first');
-    return item;
-  });
-  const consume = async () => {
-    for await (const result of results) events.push(`result ${await new Promise((end) => setImmediate(end, result))}`);
-  };
-  await expect(consume()).rejects.toThrow('the third fails first');
-  expect(events).toEqual(['start 1', 'start 2', 'result 1', 'start 3', 'result 2', 'start 4']);
 });

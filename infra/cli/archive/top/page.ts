@@ -1,13 +1,11 @@
 /** Draws the reports of `top` as one HTML file without scripts. Pure. */
 
 import type { Period } from '../../../../tasks/recovery/history/log.ts';
-import { durationText } from '../../shared/text.ts';
+import { durationText, escapeMarkup } from '../../shared/text.ts';
 import { noteText, sizeText, timeText } from '../text.ts';
 import type { TrafficReport } from './reports.ts';
 import { slots } from './sums.ts';
 import { clientLabel, prefixLabel, type Section } from './tables.ts';
-
-const escapeHtml = (text: string) => text.replaceAll(/[&<>"']/g, (one) => `&#${one.charCodeAt(0)};`);
 
 type Line = readonly [label: string, series: Float64Array];
 
@@ -34,7 +32,7 @@ export function drawPage(cluster: string, report: TrafficReport, sections: reado
     !unknown.some(
       ({ fromMs, toMs }) => fromMs <= convertSlotToMs(period, slot) && toMs >= convertSlotToMs(period, slot + 1),
     );
-  const title = escapeHtml(`Who writes to the cluster ${cluster}`);
+  const title = escapeMarkup(`Who writes to the cluster ${cluster}`);
   return `<!doctype html>
 <html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width">
 <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
@@ -76,7 +74,7 @@ function drawChart(title: string, given: readonly Line[], { period, notes }: Tra
     plot.left + plot.width * Math.max(0, Math.min(1, (atMs - period.fromMs) / (period.toMs - period.fromMs)));
   const y = (bytes: number) => plot.top + plot.height * (1 - bytes / highest);
   const drawBox = ({ fromMs, toMs }: Period, low: number, high: number, fill: string, text: string) =>
-    `<rect x="${x(fromMs)}" y="${y(high)}" width="${Math.max(1, x(toMs) - x(fromMs) - 1)}" height="${y(low) - y(high)}" fill="${fill}"><title>${escapeHtml(text)}</title></rect>`;
+    `<rect x="${x(fromMs)}" y="${y(high)}" width="${Math.max(1, x(toMs) - x(fromMs) - 1)}" height="${y(low) - y(high)}" fill="${fill}"><title>${escapeMarkup(text)}</title></rect>`;
   const bars = lines.flatMap(([label, series], at) =>
     [...stackLines(lines.slice(0, at))].map((low, slot) => {
       const bytes = series[slot] ?? 0;
@@ -95,14 +93,14 @@ function drawChart(title: string, given: readonly Line[], { period, notes }: Tra
   });
   const bands = notes.map((note) => drawBox(note, 0, highest, '#8883', noteText(note)));
   const legend = lines.map(
-    ([label], at) => `<li><span style="color: ${colors[at]}">■</span> ${escapeHtml(label)}</li>`,
+    ([label], at) => `<li><span style="color: ${colors[at]}">■</span> ${escapeMarkup(label)}</li>`,
   );
   return `<h2>${title}</h2><svg viewBox="0 0 1000 210" role="img" aria-label="${title}">${[...bands, ...axes, ...bars].join('')}</svg><ul>${legend.join('')}</ul>`;
 }
 
 function sectionHtml({ title, tables, remarks }: Section): string {
   const wrapEach = (tag: string, texts: readonly string[]) =>
-    texts.map((text) => `<${tag}>${escapeHtml(text)}</${tag}>`).join('');
+    texts.map((text) => `<${tag}>${escapeMarkup(text)}</${tag}>`).join('');
   const row = (cells: readonly string[], at: number) => `<tr>${wrapEach(at === 0 ? 'th' : 'td', cells)}</tr>\n`;
   return (
     wrapEach('h2', [title]) +

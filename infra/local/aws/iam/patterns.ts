@@ -1,13 +1,15 @@
 /** Patterns in policies: `*` matches any characters, `?` exactly one. Pure. */
 
+/** The local AWS runs on Node 24. The project's types omit this function, because Node 20 lacks it. */
+const { escape: escapePattern } = RegExp as unknown as { escape(text: string): string };
+
 const memory = new Map<string, RegExp>();
 
 /** Returns true if the pattern matches the whole text. */
 export function isLike(text: string, pattern: string): boolean {
   let expression = memory.get(pattern);
   if (expression === undefined) {
-    const escaped = pattern.replace(/[.+^${}()|[\]\\]/g, '\\$&');
-    expression = new RegExp(`^${escaped.replaceAll('*', '.*').replaceAll('?', '.')}$`, 's');
+    expression = new RegExp(`^${escapePattern(pattern).replaceAll('\\*', '.*').replaceAll('\\?', '.')}$`, 's');
     memory.set(pattern, expression);
   }
   return expression.test(text);

@@ -1,6 +1,8 @@
 /** Publishes the objects that stacks need in buckets: the file assets of the assembly and the etcd release. */
+
 import { createReadStream } from 'node:fs';
 import { Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
 import { ownArch } from '../../../../agent/clients/officialReleases.ts';
 import { bucketKeys } from '../../../../agent/protocol.ts';
 import type { FileAsset } from '../cloudformation/assembly.ts';
@@ -37,13 +39,7 @@ export async function publishRelease(
   const key = bucketKeys.etcdRelease(version, ownArch);
   const sum = objects.get(bucket, `${key}.sha256`);
   const whole = sum !== null && objects.get(bucket, key) !== null;
-  if (whole && (await text(objects.read(sum))) === sha256) return;
+  if (whole && (await text(objects.read(sum))).trim() === sha256) return;
   await objects.put(bucket, key, createReadStream(path), { contentType: 'application/gzip' });
   await objects.put(bucket, `${key}.sha256`, Readable.from([Buffer.from(sha256)]), { contentType: 'text/plain' });
-}
-
-async function text(stream: Readable): Promise<string> {
-  const chunks: Buffer[] = [];
-  for await (const chunk of stream) chunks.push(chunk as Buffer);
-  return Buffer.concat(chunks).toString('utf8').trim();
 }

@@ -8,9 +8,10 @@
  * Offered objects are listed without size and entity tag. They are created on the first GET, which waits
  * for them.
  */
+
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { escapeMarkup } from '../../../cli/shared/text.ts';
 import type { LocalContext, RawService } from '../wire/service.ts';
-import { escapeXml } from '../wire/xml.ts';
 import { isOfUpload, listUploads, onUpload } from './multipart.ts';
 import { notHere, onObject, xml } from './objects.ts';
 import { createObjectStore, noSuchBucket, type ObjectStore } from './store.ts';
@@ -92,9 +93,9 @@ function listVersions(store: ObjectStore, bucket: string, query: URLSearchParams
   const page = found.slice(0, most);
   const versions = page.map(
     ({ key, size, etag, modified }) =>
-      `<Version><Key>${escapeXml(key)}</Key><VersionId>null</VersionId><IsLatest>true</IsLatest><LastModified>${modified.toISOString()}</LastModified><ETag>&quot;${etag}&quot;</ETag><Size>${size}</Size></Version>`,
+      `<Version><Key>${escapeMarkup(key)}</Key><VersionId>null</VersionId><IsLatest>true</IsLatest><LastModified>${modified.toISOString()}</LastModified><ETag>&quot;${etag}&quot;</ETag><Size>${size}</Size></Version>`,
   );
-  const more = found.length > most ? `<NextKeyMarker>${escapeXml(page.at(-1)?.key ?? '')}</NextKeyMarker>` : '';
+  const more = found.length > most ? `<NextKeyMarker>${escapeMarkup(page.at(-1)?.key ?? '')}</NextKeyMarker>` : '';
   return `<ListVersionsResult><Name>${bucket}</Name><IsTruncated>${more !== ''}</IsTruncated>${more}${versions.join('')}</ListVersionsResult>`;
 }
 
@@ -110,10 +111,10 @@ function listObjects(store: ObjectStore, bucket: string, query: URLSearchParams,
   const next = Buffer.from(JSON.stringify(page.at(-1)?.key ?? after)).toString('base64url');
   const contents = page.map(
     ({ key, size, etag, modified }) =>
-      `<Contents><Key>${escapeXml(key)}</Key><LastModified>${modified.toISOString()}</LastModified><ETag>&quot;${etag}&quot;</ETag><Size>${size}</Size><StorageClass>STANDARD</StorageClass></Contents>`,
+      `<Contents><Key>${escapeMarkup(key)}</Key><LastModified>${modified.toISOString()}</LastModified><ETag>&quot;${etag}&quot;</ETag><Size>${size}</Size><StorageClass>STANDARD</StorageClass></Contents>`,
   );
   return (
-    `<ListBucketResult><Name>${bucket}</Name><Prefix>${escapeXml(prefix)}</Prefix><KeyCount>${page.length}</KeyCount><MaxKeys>${limit}</MaxKeys>` +
+    `<ListBucketResult><Name>${bucket}</Name><Prefix>${escapeMarkup(prefix)}</Prefix><KeyCount>${page.length}</KeyCount><MaxKeys>${limit}</MaxKeys>` +
     `<IsTruncated>${more}</IsTruncated>${more ? `<NextContinuationToken>${next}</NextContinuationToken>` : ''}${contents.join('')}</ListBucketResult>`
   );
 }

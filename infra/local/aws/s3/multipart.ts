@@ -1,12 +1,13 @@
 /**
  * The requests of multipart uploads, and the list of pending ones in a bucket. Not supported: ListParts.
  */
+
 import { createHash } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { escapeMarkup } from '../../../cli/shared/text.ts';
 import { all, parseXml, textAt, type XmlValue } from '../wire/parseXml.ts';
 import { readBody } from '../wire/request.ts';
 import { AwsError } from '../wire/service.ts';
-import { escapeXml } from '../wire/xml.ts';
 import { verified } from './checksums.ts';
 import type { NamedPart } from './composition.ts';
 import { aboutOf, copySource, notHere, rangeOf, xml } from './objects.ts';
@@ -46,7 +47,7 @@ export async function onUpload(
     const checksum = sha256 && `<ChecksumSHA256>${sha256}</ChecksumSHA256><ChecksumType>COMPOSITE</ChecksumType>`;
     xml(
       response,
-      `<CompleteMultipartUploadResult><Bucket>${bucket}</Bucket><Key>${escapeXml(key)}</Key><ETag>&quot;${etag}&quot;</ETag>` +
+      `<CompleteMultipartUploadResult><Bucket>${bucket}</Bucket><Key>${escapeMarkup(key)}</Key><ETag>&quot;${etag}&quot;</ETag>` +
         `${checksum ?? ''}</CompleteMultipartUploadResult>`,
     );
   } else throw notHere(request);
@@ -60,14 +61,14 @@ export function listUploads(uploads: Uploads, bucket: string, query: URLSearchPa
   const page = rest.toSorted((a, b) => (placeOf(a) < placeOf(b) ? -1 : 1)).slice(0, most);
   const last = rest.length > most ? page.at(-1) : undefined;
   const more = last
-    ? `<NextKeyMarker>${escapeXml(last.key)}</NextKeyMarker><NextUploadIdMarker>${last.id}</NextUploadIdMarker>`
+    ? `<NextKeyMarker>${escapeMarkup(last.key)}</NextKeyMarker><NextUploadIdMarker>${last.id}</NextUploadIdMarker>`
     : '';
   const found = page.map((upload) => `<Upload>${named(upload)}<Initiated>${upload.initiated}</Initiated></Upload>`);
   return `<ListMultipartUploadsResult><Bucket>${bucket}</Bucket><IsTruncated>${more !== ''}</IsTruncated>${more}${found.join('')}</ListMultipartUploadsResult>`;
 }
 
 function named({ bucket, key, id }: Upload): string {
-  return `<Bucket>${bucket}</Bucket><Key>${escapeXml(key)}</Key><UploadId>${id}</UploadId>`;
+  return `<Bucket>${bucket}</Bucket><Key>${escapeMarkup(key)}</Key><UploadId>${id}</UploadId>`;
 }
 
 async function putPart(

@@ -1,9 +1,10 @@
 /** The tags of objects (S3 guide: Categorizing your objects using tags; API reference: PutObjectTagging). */
+
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { escapeMarkup } from '../../../cli/shared/text.ts';
 import { all, parseXml, textAt } from '../wire/parseXml.ts';
 import { readBody } from '../wire/request.ts';
 import { AwsError } from '../wire/service.ts';
-import { escapeXml } from '../wire/xml.ts';
 import { checkedTags, notHere, present, xml } from './objects.ts';
 import type { ObjectStore } from './store.ts';
 
@@ -18,7 +19,7 @@ export async function onTags(
   present(store.describe(bucket, key), bucket, key);
   if (request.method === 'GET') {
     const tags = Object.entries(store.tagsOf(bucket, key)).map(
-      ([name, value]) => `<Tag><Key>${escapeXml(name)}</Key><Value>${escapeXml(value)}</Value></Tag>`,
+      ([name, value]) => `<Tag><Key>${escapeMarkup(name)}</Key><Value>${escapeMarkup(value)}</Value></Tag>`,
     );
     return xml(response, `<Tagging><TagSet>${tags.join('')}</TagSet></Tagging>`);
   }

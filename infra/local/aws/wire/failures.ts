@@ -1,8 +1,9 @@
 /** Formats errors for the protocol of the request. */
+
 import { randomUUID } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { escapeMarkup } from '../../../cli/shared/text.ts';
 import { AwsError } from './service.ts';
-import { escapeXml } from './xml.ts';
 
 /** Sends an error. Errors other than AwsError are internal errors of the local AWS, and the response says so. */
 export function sendFailure(request: IncomingMessage, response: ServerResponse, error: unknown): void {
@@ -36,14 +37,14 @@ function xml(response: ServerResponse, failure: AwsError, body: string, id: stri
 }
 
 function ec2Failure({ code, message }: AwsError, id: string): string {
-  return `<Response><Errors><Error><Code>${code}</Code><Message>${escapeXml(message)}</Message></Error></Errors><RequestID>${id}</RequestID></Response>`;
+  return `<Response><Errors><Error><Code>${code}</Code><Message>${escapeMarkup(message)}</Message></Error></Errors><RequestID>${id}</RequestID></Response>`;
 }
 
 function queryFailure({ code, message, statusCode }: AwsError, id: string): string {
   const type = statusCode < 500 ? 'Sender' : 'Receiver';
-  return `<ErrorResponse><Error><Type>${type}</Type><Code>${code}</Code><Message>${escapeXml(message)}</Message></Error><RequestId>${id}</RequestId></ErrorResponse>`;
+  return `<ErrorResponse><Error><Type>${type}</Type><Code>${code}</Code><Message>${escapeMarkup(message)}</Message></Error><RequestId>${id}</RequestId></ErrorResponse>`;
 }
 
 function s3Failure({ code, message }: AwsError, id: string): string {
-  return `<Error><Code>${code}</Code><Message>${escapeXml(message)}</Message><RequestId>${id}</RequestId></Error>`;
+  return `<Error><Code>${code}</Code><Message>${escapeMarkup(message)}</Message><RequestId>${id}</RequestId></Error>`;
 }

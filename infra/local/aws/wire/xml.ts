@@ -1,4 +1,5 @@
 /** Reads and writes XML with the SDK's schemas. */
+import { escapeMarkup } from '../../../cli/shared/text.ts';
 import { all, parseXml, type XmlValue } from './parseXml.ts';
 import { typed } from './query.ts';
 import type { Shape } from './schemas.ts';
@@ -56,9 +57,5 @@ function element(name: string, shape: Shape, value: unknown): string {
 function text(value: unknown): string {
   if (value instanceof Date) return value.toISOString();
   if (value instanceof Uint8Array) return Buffer.from(value).toString('base64');
-  return escapeXml(String(value));
-}
-
-export function escapeXml(text: string): string {
-  return text.replace(/[<>&"']/g, (sign) => `&#${sign.charCodeAt(0)};`);
+  return escapeMarkup(String(value));
 }

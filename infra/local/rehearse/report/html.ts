@@ -1,4 +1,5 @@
 /** Creates HTML and SVG text and escapes all inserted values. */
+import { escapeMarkup } from '../../../cli/shared/text.ts';
 
 /** Text that is already markup. */
 export class Markup {
@@ -21,17 +22,5 @@ function textOf(piece: Piece): string {
   if (piece === null) return '';
   if (piece instanceof Markup) return piece.text;
   if (typeof piece === 'object') return piece.map(textOf).join('');
-  return typeof piece === 'number' ? String(Math.round(piece * 100) / 100) : escaped(piece);
-}
-
-const entities: Readonly<Record<string, string>> = {
-  '&': '&amp;',
-  '<': '&lt;',
-  '>': '&gt;',
-  '"': '&quot;',
-  "'": '&#39;',
-};
-
-function escaped(text: string): string {
-  return text.replaceAll(/[&<>"']/g, (character) => entities[character] ?? '');
+  return typeof piece === 'number' ? String(Math.round(piece * 100) / 100) : escapeMarkup(piece);
 }

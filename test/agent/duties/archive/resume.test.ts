@@ -1,4 +1,5 @@
 /** The instance with the claim puts the stored data in place, and later records that the cluster runs. */
+
 import childProcess from 'node:child_process';
 import { EventEmitter } from 'node:events';
 import fs, {
@@ -12,6 +13,7 @@ import fs, {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
 import { afterEach, expect, jest, test } from '@jest/globals';
 import type { DormantRecord } from '#model/record/dormant.ts';
 import { createResumption, endResumption } from '../../../../agent/duties/archive/resume.ts';
@@ -198,7 +200,7 @@ test.each([
   const { step, restore, reports, world } = instance({ data: { passesRevisions: 1, ...data } });
   replace(childProcess, 'spawn', () => {
     const etcd = new EventEmitter();
-    return Object.assign(etcd, { stderr: etcd, exitCode: null, kill: () => etcd.emit('close') });
+    return Object.assign(etcd, { stderr: new PassThrough(), exitCode: null, kill: () => etcd.emit('close') });
   });
   answerRequests(() => [200, '{}']);
   const unpack = restore.getMockImplementation();
@@ -294,7 +296,7 @@ async function raised(data: object, { v2Keys = [] as object[], written = 40, has
     if (program !== 'timeout') return spawn(program, args, options);
     done.push(`etcd for ${args[1]} s${args.includes('--enable-v2=true') ? ' with v2' : ''}`);
     const etcd = new EventEmitter();
-    return Object.assign(etcd, { stderr: etcd, exitCode: null, kill: () => etcd.emit('close') });
+    return Object.assign(etcd, { stderr: new PassThrough(), exitCode: null, kill: () => etcd.emit('close') });
   });
   answerRequests((url) => {
     if (url.endsWith('/range')) return [200];

@@ -5,6 +5,6 @@ test('inserted values are escaped, markup is not, and null inserts nothing', () 
   const name = `<script>alert("a & b")</script>'`;
   const inner = [html`<b>${1.005}</b>`, name, null];
   expect(html`<p title="${name}">${inner}</p>`.text).toBe(
-    '<p title="&lt;script&gt;alert(&quot;a &amp; b&quot;)&lt;/script&gt;&#39;"><b>1</b>&lt;script&gt;alert(&quot;a &amp; b&quot;)&lt;/script&gt;&#39;</p>',
+    '<p title="&#60;script&#62;alert(&#34;a &#38; b&#34;)&#60;/script&#62;&#39;"><b>1</b>&#60;script&#62;alert(&#34;a &#38; b&#34;)&#60;/script&#62;&#39;</p>',
   );
 });

@@ -125,8 +125,8 @@ describe('its report', () => {
   test('escapes inserted texts', () => {
     const failure = { error: 'MemberNotUpgraded', cause: '<img src=x>', member: null, runbook: [], lockKept: true };
     const page = pageOf(rehearsal({ report: { ...report, outcome: 'halted', failure } }));
-    expect(page).toContain('MemberNotUpgraded: &lt;img src=x&gt;');
-    expect(page).toContain('i-1&lt;b&gt;');
+    expect(page).toContain('MemberNotUpgraded: &#60;img src=x&#62;');
+    expect(page).toContain('i-1&#60;b&#62;');
     expect(page).not.toMatch(/<img|i-1<b>/);
   });
 
