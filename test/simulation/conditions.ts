@@ -1,12 +1,13 @@
 /** The links, clocks and disks of simulated instances. */
 import { peerPort } from '#model/dns/addresses.ts';
+import { hiddenAddress, locationOfInstance, type ToProxies } from '../../infra/local/links/configuration.ts';
 import {
-  hiddenAddress,
-  locationOfInstance,
+  type Link,
+  type Location,
+  pacesOfConnection,
   proxiedPorts,
-  type ToProxies,
-} from '../../infra/local/links/configuration.ts';
-import { type Link, type Location, pacesOfConnection, undisturbed } from '../../infra/local/links/rules.ts';
+  undisturbed,
+} from '../../infra/local/links/rules.ts';
 import type { Cluster } from './etcdCluster.ts';
 import type { Conditions, Program } from './node/machine.ts';
 import type { Weather } from './weather.ts';

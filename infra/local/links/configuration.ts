@@ -1,11 +1,6 @@
 /** The messages between the local AWS and the process of the proxies. */
-import { clientPort, httpPort, peerPort } from '#model/dns/addresses.ts';
 import { regionOfZone } from '#model/rules/regions.ts';
-import { besidePort } from '#model/security/transport.ts';
 import type { Link, Location } from './rules.ts';
-
-/** The ports on which etcd listens. */
-export const proxiedPorts: readonly number[] = [clientPort, peerPort, besidePort, httpPort];
 
 export interface ProxiedInstance {
   readonly instanceId: string;

@@ -12,10 +12,9 @@ import {
   locationOfInstance,
   type ProxiedInstance,
   type ProxyConfiguration,
-  proxiedPorts,
 } from './configuration.ts';
 import { type ProxiedConnection, proxyConnection } from './connection.ts';
-import { isIdle, type Location, type Paces, pacesOfConnection, undisturbed } from './rules.ts';
+import { isIdle, type Location, type Paces, pacesOfConnection, proxiedPorts, undisturbed } from './rules.ts';
 
 export interface Front {
   readonly instance: ProxiedInstance;

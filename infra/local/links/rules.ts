@@ -1,7 +1,11 @@
 /** Delays between regions, and cuts between regions, zones, instances and AWS. Pure. */
+import { clientPort, httpPort, peerPort } from '#model/dns/addresses.ts';
 import { regionOfZone } from '#model/rules/regions.ts';
-import { proxiedPorts } from './configuration.ts';
+import { besidePort } from '#model/security/transport.ts';
 import { allOfAws, awsServices, isAws, leadsToAws, listAwayRegions, peers, world } from './places.ts';
+
+/** The ports on which etcd listens. */
+export const proxiedPorts: readonly number[] = [clientPort, peerPort, besidePort, httpPort];
 
 /** One direction between two places. */
 export interface Link {
