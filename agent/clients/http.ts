@@ -1,4 +1,4 @@
-/** HTTP with a timeout for the whole exchange, based on node:http: global fetch costs 17 MB of resident memory. */
+/** HTTP with a timeout for the whole exchange, based on node:http: global fetch costs 23 MiB of resident memory. */
 import {
   Agent,
   type ClientRequest,
