@@ -16,6 +16,7 @@ import {
   clientItemsQuery,
   formatRevocationNumber,
   indexComplete,
+  indexedForGood,
   type RevocationRecord,
   type RevokedCertificate,
 } from '#model/record/authorityRecord.ts';
@@ -89,15 +90,14 @@ function indexIfLongest(issued: IssuedClientRecord): Promise<boolean> {
   });
 }
 
-/** Adds the certificates of earlier releases to the index, unless that is done. */
+/** Adds the certificates of release 1.0 to the index, once. A deployment cannot: only the signer may write here. */
 export async function completeIndex(): Promise<void> {
-  const now = new Date();
-  const from = findUnindexedFrom(await get(indexComplete), now.getTime());
+  const from = findUnindexedFrom(await get(indexComplete));
   if (from === null) return;
   const earlier = (await queryClientItems('client#', from)).filter(isCertificate).filter(({ issuedAt }) => !issuedAt);
   // They are ordered by their end, so the map keeps the one that ends last.
   for (const longest of new Map(earlier.map((one) => [one.name, one])).values()) await indexIfLongest(longest);
-  await put(indexComplete, { until: now.toISOString() });
+  await put(indexComplete, { until: indexedForGood });
 }
 
 export async function recordDismissal({ name, serial }: CertifiedClient): Promise<void> {

@@ -99,8 +99,9 @@ export interface ClientDismissal {
 export type ClientItemPrefix = 'client#' | 'named#' | 'certificates' | 'revoked#';
 
 export const indexComplete = 'named#';
+export const indexedForGood = '9999-12-31T00:00:00.000Z';
 
-/** The index also has the certificates that earlier releases, which keep no index, issued until this time. */
+/** The index also has the certificates that release 1.0, which keeps no index, issued until this time. */
 export interface IndexComplete {
   readonly item: typeof indexComplete;
   /** ISO 8601 */

@@ -6,6 +6,7 @@ import {
   type ClientItem,
   type IndexComplete,
   indexComplete,
+  indexedForGood,
   type QueryClientItems,
 } from '../record/authorityRecord.ts';
 import { queryRevocations, selectUnrevoked } from './revocations.ts';
@@ -50,7 +51,7 @@ export async function queryCertifiedClients(
   nowMs: number,
 ): Promise<readonly CertifiedClient[]> {
   const index = await query('named#');
-  const from = findUnindexedFrom(index.find((one): one is IndexComplete => one.item === indexComplete) ?? null, nowMs);
+  const from = findUnindexedFrom(index.find((one): one is IndexComplete => one.item === indexComplete) ?? null);
   const items = from === null ? index : [...index, ...(await query('client#', from))];
   if (!items.some(isCertificate)) return [];
   const unrevoked = selectUnrevoked(items.filter(isCertificate), await queryRevocations(query));
@@ -109,13 +110,9 @@ function judgeByAuthorities(
   return renewal;
 }
 
-/**
- * Returns the earliest end of the certificates that the index may lack, or null if it was completed within a day. It is
- * completed repeatedly, because the signer of an earlier release runs again after a deployment is rolled back.
- */
-export function findUnindexedFrom(complete: IndexComplete | null, nowMs: number): string | null {
-  const { until = '' } = complete ?? {};
-  return nowMs - Date.parse(until) < dayMs ? null : until;
+/** Returns the earliest end of the certificates that the index may lack, or null if it is complete. */
+export function findUnindexedFrom(complete: IndexComplete | null): string | null {
+  return complete?.until === indexedForGood ? null : (complete?.until ?? '');
 }
 
 export function isCertificate(item: ClientItem): item is ClientCertificateRecord {

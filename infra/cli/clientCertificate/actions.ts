@@ -1,5 +1,5 @@
 /** The actions of `etcd-appliance client-certificate`. Each returns the text to print. */
-import { type KeyObject, X509Certificate } from 'node:crypto';
+import type { KeyObject } from 'node:crypto';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { authorityName } from '../../../tasks/certificates/decide/certificateContents.ts';
 import type { JudgedClient } from '../../../tasks/certificates/decide/clientCertificate.ts';
@@ -11,7 +11,7 @@ import { refusal } from '../shared/options.ts';
 import { localEndpoints, output, useAccount, withCluster } from '../shared/outputs.ts';
 import { isForPerson } from '../shared/terminal.ts';
 import { identityFiles, newKey, pemsOf } from './issue.ts';
-import { hasCommonName, issuerOf, keptKey, keptProperties, refuseForeignFiles, withAuthorities } from './keptFiles.ts';
+import { issuerOf, keptKey, keptProperties, refuseForeignFiles, withAuthorities } from './keptFiles.ts';
 import { type ClientCertificateOptions, defaultDays } from './options.ts';
 import { checkReplaceable, replaceFile } from './replaceFile.ts';
 import { dismissedText, type Issued, issuedJson, issuedOutcome, issuedText } from './text.ts';
@@ -61,8 +61,6 @@ async function certifyBy(
     return requestFor(newKey());
   });
   const { privateKey } = pemsOf(key);
-  if (gateway && hasCommonName(new X509Certificate(answer.certificate)))
-    throw new Error('the signer of this cluster cannot omit the common name: deploy the stack with this release');
 
   if (!renews) {
     refuseForeignFiles(replaced, (issuer) => issuer === issuerOf(answer.certificate));

@@ -36,7 +36,7 @@ export function keptProperties(file: string, key: KeyObject): KeptProperties {
   };
 }
 
-export function hasCommonName({ subject = '' }: X509Certificate): boolean {
+function hasCommonName({ subject = '' }: X509Certificate): boolean {
   return /^CN=/m.test(subject);
 }
 

@@ -198,16 +198,6 @@ test.each(ways)('%s gets one by a renewal once the user is declared with gateway
   expect(await clients()).toMatchObject([{ gateway: true, validForGateway: true, validWithCommonName: true }]);
 });
 
-test('a signer of an earlier release, which ignores --gateway, is reported', async () => {
-  jest.mocked(LambdaClient.prototype.send).mockImplementation(async (command) => {
-    const { input } = command as unknown as InvokeCommand;
-    const { key } = JSON.parse(String(input.Payload));
-    return { Payload: JSON.stringify(await certifyClient({ key }, { invokedFunctionArn: alias })) };
-  });
-  await expect(run('--certifier', alias, '--gateway')).rejects.toThrow('deploy the stack');
-  expect(fs.readdirSync(out)).toEqual([]);
-});
-
 test('the line for etcdctl has the best endpoints, and quotes its files', async () => {
   out = join(out, "Ann's files");
   expect(await issue()).toMatch(
@@ -241,7 +231,10 @@ test('a client cannot undo its dismissal for auth by its alias, unless an earlie
   expect(await clients()).toMatchObject([{ gateway: true, dismissed: false, dismissedForAuth: true }]);
 });
 
-test('certificates of earlier releases count, also those that are issued after a deployment was rolled back', async () => {
+test.each([
+  ['no index', {}],
+  ['an index that 1.4 has completed before them', { 'named#': { cluster: 'etcd/authority', until: '2000-01-01' } }],
+])('the certificates of release 1.0 count in a table with %s', async (_what, index) => {
   const earlier = (name: string, days: number) => ({
     [`client#${inDays(days)}#${name}`]: {
       cluster: 'etcd/authority',
@@ -251,6 +244,7 @@ test('certificates of earlier releases count, also those that are issued after a
     },
   });
   await record({ ...earlier('gone', -400), ...earlier('gone', -9), ...earlier('old', 2), ...earlier('old', 20) });
+  await record(index);
   await dismiss('gone');
   const before = await clients();
   expect(before).toMatchObject([
@@ -260,15 +254,14 @@ test('certificates of earlier releases count, also those that are issued after a
   await issue();
   const size = (await items('named#')).length;
   await Promise.all([1, 2, 3].map(() => issue('--renew', '--days', '1')));
-  await record(earlier('rolledBack', 5));
   expect(await clients()).toEqual([expect.objectContaining({ notAfter: inDays(1) }), ...before]);
   expect(await items('named#')).toHaveLength(size);
 
   jest.setSystemTime(new Date(inDays(1)));
   const states = async () => (await clients()).map(({ name, state }) => `${name} ${state}`);
-  expect(await states()).toEqual(['app ended', 'gone ended', 'old valid', 'rolledBack endsSoon']);
+  expect(await states()).toEqual(['app ended', 'gone ended', 'old valid']);
   await issue('--renew');
-  expect(await states()).toEqual(['app valid', 'gone ended', 'old valid', 'rolledBack endsSoon']);
+  expect(await states()).toEqual(['app valid', 'gone ended', 'old valid']);
 });
 
 test.each([
