@@ -102,11 +102,6 @@ export function dashboardName(cluster: string, region: string): string {
   return `etcd-${cluster}-${region}`;
 }
 
-/** Of a stack that keeps the former defaults. */
-export function formerDashboardName(cluster: string): string {
-  return `etcd-${cluster}`;
-}
-
 export { getLogGroupName as metricsLogName, getTasksLogGroupName as tasksLogName } from '#model/reports/logLines.ts';
 
 /** SSM parameter with the id of the hosted zone, in the home region. */

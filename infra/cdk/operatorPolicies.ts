@@ -8,7 +8,6 @@ import { internalMachines, machineInputs } from '../../tasks/inputs.ts';
 import {
   bucketName,
   dashboardName,
-  formerDashboardName,
   machineName,
   metricsLogName,
   queryDocumentName,
@@ -145,9 +144,7 @@ function rowsOf({ cluster, partition, account, regions, hostedZoneId = '*' }: Op
     },
     Dashboard: {
       read: ['cloudwatch:GetDashboard'],
-      on: [dashboardName(cluster, regions[0]), formerDashboardName(cluster)].map((name) =>
-        arn('cloudwatch', `dashboard/${name}`, ''),
-      ),
+      on: [arn('cloudwatch', `dashboard/${dashboardName(cluster, regions[0])}`, '')],
     },
     Machines: {
       read: readingMachines,

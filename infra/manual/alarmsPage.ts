@@ -65,7 +65,7 @@ function createAlarmsWith(given: object): readonly Alarm[] {
   const machines = createAllMachines(settings);
   const { stack } = machines.ClusterBootstrap;
   const group = AutoScalingGroup.fromAutoScalingGroupName(stack, 'Group', 'group');
-  createHomeAlarms(stack, { ...settings, dashboardName: 'dashboard' }, machines, group);
+  createHomeAlarms(stack, settings, machines, group);
   const { outsideAlarmTopicArn: topicArn } = settings;
   const { node } = topicArn
     ? new WatchStack(stack.node.root, 'Watch', { settings, topicArn, homeRegion: 'HOME' })

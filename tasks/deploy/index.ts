@@ -1,7 +1,6 @@
 /** The Lambda function of all custom resources, which also releases kept instances. */
 
 import { handler as AuthorityKeys } from './chooseAuthorityKeys.ts';
-import { handler as StackDefaults } from './chooseDefaults.ts';
 import { handler as RegionPeering } from './connectRegions.ts';
 import { handler as MemberImage } from './keepImage.ts';
 import { handler as Preflight } from './preflight.ts';
@@ -17,7 +16,6 @@ import { handler as RunningOperations } from './stopOperations.ts';
 
 const resources: Readonly<Record<CustomResourceType, (event: CustomResourceEvent) => Promise<Outcome>>> = {
   Preflight,
-  StackDefaults,
   AgentRelease,
   GroupCapacity,
   MemberImage,

@@ -1,5 +1,5 @@
 import { describeError } from '../../agent/host/errors.ts';
-import { protectTable, putSettings, readBootstrap, readSettings } from '../aws/record.ts';
+import { protectTable, putSettings, readAdoption, readBootstrap, readSettings } from '../aws/record.ts';
 import { stackStatus } from '../aws/stacks.ts';
 import { settingsFrom } from './decide/clusterSettings.ts';
 import type { CustomResourceEvent, Outcome } from './respond.ts';
@@ -12,8 +12,8 @@ export async function handler(event: CustomResourceEvent): Promise<Outcome> {
   const { ResourceProperties: properties, RequestType } = event;
   const outcome = { physicalId: `settings of ${properties.Cluster}` };
   if (RequestType === 'Delete') return outcome;
-  const before = await readSettings();
-  const settings = settingsFrom(properties, new Date().toISOString(), before);
+  const [before, adoption] = await Promise.all([readSettings(), readAdoption()]);
+  const settings = settingsFrom(properties, new Date().toISOString(), before, adoption !== null);
   const hasLostUsers = settings.users === undefined && before?.users !== undefined;
   // Without the field, the agents change no user. So a rollback, after which auth stays on, locks out no client.
   const withdrawsUsers = hasLostUsers && !(await stackStatus(event.StackId)).includes('ROLLBACK');

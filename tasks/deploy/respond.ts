@@ -10,7 +10,6 @@ import { onceGranted } from '../aws/granted.ts';
 /** Types of the custom resources, without the prefix `Custom::`. */
 export type CustomResourceType =
   | 'Preflight'
-  | 'StackDefaults'
   | 'AgentRelease'
   | 'GroupCapacity'
   | 'MemberImage'

@@ -43,7 +43,7 @@ function readSettings() {
   return {
     adopt: adopt as { readonly endpoints: readonly string[]; readonly secretArn: string },
     first: { ...options, settings: { ...own, adopt } },
-    last: { ...options, settings: { ...own, ...JSON.parse(`{${recipe.blockWith('"tuneMemory"')}}`) } },
+    last: { ...options, settings: { ...own, ...JSON.parse(`{${recipe.blockWith('"advertiseNames"')}}`) } },
   };
 }
 
@@ -144,7 +144,7 @@ test('a cluster of kubeadm moves in while Kubernetes serves, and ends with new n
   expectSoft(await eventually('status finds no problem', () => first.run(status))).not.toContain('Not restarted');
 
   announce('the setting adopt is removed');
-  page.next('"tuneMemory"');
+  page.next('"advertiseNames"');
   const { FirstExecutionArn = '' } = await deployCluster(cluster.localAws, withoutAdopt);
   await awaitRestarts(cluster, /^--advertise-client-urls=.*etcd\.internal/);
   await succeeds(cluster.ended(FirstExecutionArn));

@@ -1,5 +1,10 @@
 /** The cluster record in DynamoDB: consistent reads, conditional writes. */
-import { type AgentSettings, agentSettings, type ClusterSettings } from '#model/record/clusterSettings.ts';
+import {
+  type AgentSettings,
+  agentSettings,
+  type ClusterSettings,
+  laterDefaults,
+} from '#model/record/clusterSettings.ts';
 import type { BootstrapRecord, LockRecord, MembershipTurn, StartedRecord } from '#model/record/record.ts';
 
 export interface RecordStore {
@@ -29,6 +34,8 @@ export function createRecordStore(members: number): RecordStore {
       stackId: 'arn:stack',
       hostedZone: { id: 'Z1', name: 'example.internal' },
       ...(Object.fromEntries(agentSettings.map((name) => [name, 0])) as AgentSettings),
+      ...laterDefaults,
+      advertiseNames: false,
       quotaMiB: 2048,
       defragmentAbovePercent: 50,
       defragmentFromMiB: 100,

@@ -1,7 +1,7 @@
 /** Reads which lasting names belong to the cluster, so that this member advertises no name of an operator. */
 import { listOwnedNames } from '#model/dns/advertisedName.ts';
 import { clusterDomain } from '#model/dns/dnsRecords.ts';
-import { type ClusterSettings, resolveLaterSettings } from '#model/record/clusterSettings.ts';
+import type { ClusterSettings } from '#model/record/clusterSettings.ts';
 import { createHostedZone } from '../../clients/aws/hostedZone.ts';
 import { describeError } from '../../host/errors.ts';
 import type { AgentBasics } from '../ground/basics.ts';
@@ -30,7 +30,7 @@ export function createOwnedNames({ aws, clock, log }: Pick<AgentBasics, 'aws' | 
   }
 
   return async (settings) => {
-    if (!resolveLaterSettings(settings).advertiseNames) {
+    if (!settings.advertiseNames) {
       last = undefined;
       return [];
     }

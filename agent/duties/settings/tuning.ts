@@ -9,7 +9,7 @@ import { buildLogVariables, findCatchUpEntries } from '#model/process/logBound.t
 import { memoryVariables, type Variables } from '#model/process/memory.ts';
 import { canShorten } from '#model/process/timing.ts';
 import { type EtcdTuning, isTunedAs, pickFlagSettings, withTuning } from '#model/process/tuning.ts';
-import { type ClusterSettings, resolveLaterSettings } from '#model/record/clusterSettings.ts';
+import type { ClusterSettings } from '#model/record/clusterSettings.ts';
 import { compareVersions } from '#model/versions/versions.ts';
 import { dataSize } from '#storage/dataDir.ts';
 import { createEtcdClient } from '../../clients/etcd/etcdClient.ts';
@@ -63,7 +63,7 @@ export function createTuning(
     const { cluster, instanceId, address } = parts.identity;
     const { metrics, tracing } = settings.monitoring ?? {};
     const ownedNames = (await readOwnedNames(settings)) ?? known.value?.ownedNames ?? [];
-    const { tuneMemory, boundLog } = resolveLaterSettings(settings);
+    const { tuneMemory, boundLog } = settings;
     const fresh = {
       ...pickFlagSettings(settings),
       ...((metrics || tracing) && { monitoring: { ...settings.monitoring, cluster, instanceId, address } }),

@@ -2,7 +2,7 @@
  * Decides whether the members hold the same data. Agents compare etcd's `HashKV` of each voter at one revision, since
  * etcd's own checks (`--initial-corrupt-check` and the periodic one) also stop members with correct data. Pure.
  */
-import { type ClusterSettings, resolveLaterSettings } from '../record/clusterSettings.ts';
+import type { ClusterSettings } from '../record/clusterSettings.ts';
 import { type KnownMember, settleMs } from '../rules/knownMembers.ts';
 import { distrustDifferingData, whyChangeIsUnsafe } from '../rules/memberSafety.ts';
 import { quorum } from '../rules/membership.ts';
@@ -93,8 +93,7 @@ export function describeDifferentReleases(versions: readonly string[]): string |
  */
 export function comparisonIntervalMs(settings: ClusterSettings, databaseBytes: number): number {
   const everyMs = settings.compareDataSeconds * 1000;
-  const { compareDataMiB } = resolveLaterSettings(settings);
-  const factor = compareDataMiB === 0 ? 1 : databaseBytes / mebibyte / compareDataMiB;
+  const factor = settings.compareDataMiB === 0 ? 1 : databaseBytes / mebibyte / settings.compareDataMiB;
   return Math.max(everyMs, Math.min(factor * everyMs, longestIntervalMs));
 }
 

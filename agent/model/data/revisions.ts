@@ -1,6 +1,6 @@
 /** Decides how far the history is compacted. etcd stores no times, so the agents note revisions. Pure. */
 import { compactsHistory } from '../process/tuning.ts';
-import { type ClusterSettings, resolveLaterSettings } from '../record/clusterSettings.ts';
+import type { ClusterSettings } from '../record/clusterSettings.ts';
 import type { DatabaseSize } from '../reports/metrics.ts';
 import type { SizeMark } from './growth.ts';
 
@@ -33,7 +33,7 @@ export interface HistorySettings {
 }
 
 export function pickHistorySettings(settings: ClusterSettings): HistorySettings {
-  return { compacts: compactsHistory(settings), keptMs: resolveLaterSettings(settings).minimumHistoryMinutes * 60_000 };
+  return { compacts: compactsHistory(settings), keptMs: settings.minimumHistoryMinutes * 60_000 };
 }
 
 /** Returns the time between two marks. A compaction keeps up to this much more history than it has to. */

@@ -24,7 +24,7 @@ export const agentSettings = [
 
 export type AgentSettings = Readonly<Record<(typeof agentSettings)[number], number>>;
 
-/** Settings that the items of earlier releases lack. New clusters have other defaults than existing ones. */
+/** Further settings that agents read. Each deployment writes all of them, also into an item that lacks them. */
 export interface LaterSettings {
   /** History that an early compaction keeps. */
   readonly minimumHistoryMinutes: number;
@@ -38,15 +38,16 @@ export interface LaterSettings {
   readonly advertiseNames: boolean;
 }
 
-/** Returns these settings, with the behaviour of release 1.0 for those that are absent. */
-export function resolveLaterSettings(settings: Partial<LaterSettings>): LaterSettings {
-  const { minimumHistoryMinutes = 60, compareDataMiB = 0, advertiseNames = false } = settings;
-  const { tuneMemory = false, boundLog = false } = settings;
-  return { minimumHistoryMinutes, compareDataMiB, tuneMemory, boundLog, advertiseNames };
-}
+/** The default of `advertiseNames` depends on the cluster (tasks/deploy/decide/clusterSettings.ts). */
+export const laterDefaults: Omit<LaterSettings, 'advertiseNames'> = {
+  minimumHistoryMinutes: 5,
+  compareDataMiB: 32,
+  tuneMemory: true,
+  boundLog: true,
+};
 
 /** Item `settings`: settings of the last deployment, which agents apply without replacing instances. */
-export interface ClusterSettings extends AgentSettings, Partial<LaterSettings> {
+export interface ClusterSettings extends AgentSettings, LaterSettings {
   readonly cluster: string;
   readonly item: 'settings';
   /** Auto Scaling group of the members; the same name in each region. */
@@ -84,8 +85,6 @@ export interface ClusterSettings extends AgentSettings, Partial<LaterSettings> {
   readonly users?: DeclaredUsers;
   /** Absent: the agents neither enable nor disable auth. */
   readonly auth?: boolean;
-  /** Absent if the stack keeps the former name of its dashboard, and the former default of the image. */
-  readonly defaults?: 'current';
   /** SHA-256 of the agent's bundle, hex. */
   readonly agentSha256: string;
   /** ARN of the home region's stack. */

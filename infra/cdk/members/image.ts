@@ -4,22 +4,28 @@ import { type IMachineImage, MachineImage, OperatingSystemType, UserData } from 
 import type { MaintenanceSettings } from '../../../tasks/aws/environment.ts';
 import type { CapacityProps } from '../customResources/capacity.ts';
 import { taggingParameters, tagsProperty } from '../customResources/customResources.ts';
-import { amazonLinuxParameter, type StackDefaults } from '../customResources/stackDefaults.ts';
 import { joined, onAnything } from '../operations/grants.ts';
 import { ofImageParameters } from '../operations/permissions.ts';
 import type { Place } from '../settings/regions.ts';
 import type { Settings } from '../settings/settings.ts';
 
-/** Returns the SSM parameter with the newest image; null if the setting is an id. */
-function imageSource({ image }: Place, settings: Settings, defaults: StackDefaults): string | null {
-  if (image !== undefined) return image.startsWith('/') ? image : null;
-  // A window tries each image on one member first, so it may also bring a newer kernel to an older cluster.
-  return settings.maintenanceWindow === undefined ? defaults.imageParameter : amazonLinuxParameter(settings);
+/**
+ * Returns the SSM parameter with the newest Amazon Linux. AWS ends the updates of each numbered kernel, and moves the
+ * one named `default` to a newer release every year (Amazon Linux 2023 guide: kernel life cycle).
+ */
+export function amazonLinuxParameter({ architecture }: Settings): string {
+  return `/aws/service/ami-amazon-linux-latest/al2023-ami-kernel-default-${architecture}`;
 }
 
-export function maintenanceOf(settings: Settings, defaults: StackDefaults): MaintenanceSettings {
+/** Returns the SSM parameter with the newest image; null if the setting is an id. */
+function imageSource({ image }: Place, settings: Settings): string | null {
+  if (image === undefined) return amazonLinuxParameter(settings);
+  return image.startsWith('/') ? image : null;
+}
+
+export function maintenanceOf(settings: Settings): MaintenanceSettings {
   const { maintenanceWindow: window, patchEtcd, regions = [settings.home] } = settings;
-  return { window, patchEtcd, imageSources: regions.map((place) => imageSource(place, settings, defaults)) };
+  return { window, patchEtcd, imageSources: regions.map((place) => imageSource(place, settings)) };
 }
 
 /**
@@ -31,11 +37,11 @@ export function createImage(
   scope: Stack,
   settings: Settings,
   place: Place,
-  { create, resources, defaults }: Pick<CapacityProps, 'create' | 'resources'> & { readonly defaults: StackDefaults },
+  { create, resources }: Pick<CapacityProps, 'create' | 'resources'>,
 ): IMachineImage {
-  const source = imageSource(place, settings, defaults);
+  const source = imageSource(place, settings);
   if (source === null) return named(place.image ?? '');
-  const newest = defaults.imageId === undefined ? MachineImage.fromSsmParameter(source) : named(defaults.imageId);
+  const newest = MachineImage.fromSsmParameter(source);
   if (settings.maintenanceWindow === undefined) return newest;
   const kept = create('MemberImage', {
     properties: {

@@ -8,7 +8,6 @@ import type { Capacity } from '../../../tasks/deploy/decide/groupSizes.ts';
 import { mostMembers } from '../../../tasks/regions/decide/regionLayout.ts';
 import { type CapacityProps, setCapacity } from '../customResources/capacity.ts';
 import type { AgentRelease } from '../customResources/deployment.ts';
-import type { StackDefaults } from '../customResources/stackDefaults.ts';
 import { certifierName, namedArn } from '../names.ts';
 import { statementsForNames } from '../network/dns.ts';
 import type { Network } from '../network/network.ts';
@@ -27,7 +26,6 @@ export interface MembersProps extends CapacityProps {
   readonly place: Place;
   readonly network: Network;
   readonly release: AgentRelease;
-  readonly defaults: StackDefaults;
 }
 
 export interface Members {

@@ -6,23 +6,20 @@ import { stackNames } from '../names.ts';
 import type { Settings } from '../settings/settings.ts';
 import { dashboardUrl } from './consoleLinks.ts';
 
-/** The settings, and the name of the dashboard in the home region. */
-export type AlarmSettings = Settings & { readonly dashboardName: string };
-
 /**
  * Returns the problem, a link, and the first commands. The runbook has no public address: without `runbookUrl`, the
  * link opens the dashboard.
  */
 export function alarmText(
   scope: Construct,
-  { cluster, regions, runbookUrl, dashboardName }: AlarmSettings,
+  { cluster, regions, runbookUrl }: Settings,
   problem: string,
   heading: Heading,
 ): string {
   const home = regions?.[0].region ?? Stack.of(scope).region;
   return [
     `etcd ${cluster}: ${problem} (docs/runbook.md#${heading})`,
-    runbookUrl === undefined ? `Dashboard: ${dashboardUrl(dashboardName, home)}` : `Runbook: ${runbookUrl}#${heading}`,
+    runbookUrl === undefined ? `Dashboard: ${dashboardUrl(cluster, home)}` : `Runbook: ${runbookUrl}#${heading}`,
     'In the folder of your CDK app, run:',
     `export CLUSTER=${cluster} AWS_REGION=${home} ETCD_APPLIANCE_STACK=${stackNames.home(cluster)}`,
     'npx etcd-appliance status',

@@ -12,7 +12,8 @@ import { overdueMetric } from '#model/record/maintenanceRecord.ts';
 import { metricNamespace } from '#model/reports/metrics.ts';
 import { type RefusingMachine, refusedAfterMeasuring, refusedStates } from '../../../workflows/parts/request.ts';
 import { type Machines, machinesLog } from '../operations/machines.ts';
-import { type AlarmSettings, alarmText } from './alarmText.ts';
+import type { Settings } from '../settings/settings.ts';
+import { alarmText } from './alarmText.ts';
 import { createClusterAlarms } from './clusterAlarms.ts';
 import { agentMetric, calculate } from './metrics.ts';
 import { addWarmUp } from './missingData.ts';
@@ -20,12 +21,12 @@ import { addWarmUp } from './missingData.ts';
 const period = Duration.minutes(1);
 const failStateMetric = 'FailStateEntered';
 /** The dimensions of a metric filter come from the log event, which has no field for the cluster. */
-const namespaceOf = ({ cluster }: AlarmSettings) => `${metricNamespace}/${cluster}`;
+const namespaceOf = ({ cluster }: Settings) => `${metricNamespace}/${cluster}`;
 
 /** Creates all alarms of the home region. Returns those for the agents' metrics, which the dashboard shows. */
 export function createHomeAlarms(
   scope: Construct,
-  settings: AlarmSettings,
+  settings: Settings,
   machines: Machines,
   group: IAutoScalingGroup,
 ): readonly Alarm[] {
@@ -38,7 +39,7 @@ export function createHomeAlarms(
   return createClusterAlarms(scope, settings);
 }
 
-function createBootstrapAlarms(scope: Construct, settings: AlarmSettings, machine: StateMachine): void {
+function createBootstrapAlarms(scope: Construct, settings: Settings, machine: StateMachine): void {
   const ended = {
     ClusterBootstrapFailed: countFailures(settings, 'ClusterBootstrap', machine),
     ClusterBootstrapTimedOut: countAll(machine.metricTimedOut()),
@@ -57,7 +58,7 @@ function createBootstrapAlarms(scope: Construct, settings: AlarmSettings, machin
  */
 export function createGroupAlarm(
   scope: Construct,
-  settings: AlarmSettings,
+  settings: Settings,
   group: IAutoScalingGroup,
   members: number,
 ): void {
@@ -93,7 +94,7 @@ export function createGroupAlarm(
 }
 
 /** Creates one alarm for all that is overdue. A step of Maintenance that fails raises the alarm of its own machine. */
-function createMaintenanceAlarm(scope: Construct, settings: AlarmSettings): void {
+function createMaintenanceAlarm(scope: Construct, settings: Settings): void {
   new Alarm(scope, overdueMetric, {
     metric: new Metric({
       namespace: metricNamespace,
@@ -133,7 +134,7 @@ const operations = {
  */
 function createOperationAlarms(
   scope: Construct,
-  settings: AlarmSettings,
+  settings: Settings,
   machines: Readonly<Partial<Record<keyof typeof operations, StateMachine>>>,
 ): void {
   // The log has an event for each entry of an execution's history (Step Functions guide: Using CloudWatch Logs to log
@@ -178,7 +179,7 @@ function countAll(ended: IMetric): Count {
  * Returns the failed executions, without those that refused their request. It subtracts the refusals, so that a lost
  * log event causes a false alarm, and never a missing one.
  */
-function countFailures(settings: AlarmSettings, name: RefusingMachine, machine: StateMachine): Count {
+function countFailures(settings: Settings, name: RefusingMachine, machine: StateMachine): Count {
   const countEntries = (State: string): Metric =>
     new Metric({
       namespace: namespaceOf(settings),
@@ -202,7 +203,7 @@ function countFailures(settings: AlarmSettings, name: RefusingMachine, machine: 
  */
 function createHaltAlarms(
   scope: Construct,
-  { cluster }: AlarmSettings,
+  { cluster }: Settings,
   counts: Readonly<Record<string, Count>>,
   alarmDescription: string,
 ): void {

@@ -9,7 +9,7 @@ import { lateShare } from '#model/security/certificates.ts';
 import { clientEndsHeading } from '#model/security/clientCertificates.ts';
 import type { Settings } from '../settings/settings.ts';
 import type { Row } from './alarmRow.ts';
-import { type AlarmSettings, alarmText } from './alarmText.ts';
+import { alarmText } from './alarmText.ts';
 import { clientAlarmRows, hasClientAlarms } from './clientAlarms.ts';
 import { instanceAlarmRows } from './instanceAlarms.ts';
 import { agentMetric, calculate, endingClientsMetric } from './metrics.ts';
@@ -22,17 +22,17 @@ const missingData = {
 } as const;
 
 /** Returns all alarms, for the dashboard. */
-export function createClusterAlarms(scope: Construct, settings: AlarmSettings): readonly Alarm[] {
+export function createClusterAlarms(scope: Construct, settings: Settings): readonly Alarm[] {
   return createAlarms(scope, settings, chosenRows(settings));
 }
 
 /** For a stack without the setting `auth`, once it has a user. A grant can declare that after all other alarms exist. */
-export function createDefaultAuthAlarms(scope: Construct, settings: AlarmSettings): readonly Alarm[] {
+export function createDefaultAuthAlarms(scope: Construct, settings: Settings): readonly Alarm[] {
   const ofAuth = rows({ ...settings, auth: true }).filter(({ id }) => id === 'AuthNotEnforced');
   return createAlarms(scope, settings, ofAuth);
 }
 
-function createAlarms(scope: Construct, settings: AlarmSettings, chosen: readonly Row[]): readonly Alarm[] {
+function createAlarms(scope: Construct, settings: Settings, chosen: readonly Row[]): readonly Alarm[] {
   return chosen.map(
     ({ id, problem, heading, metric, is = 'at least', threshold = 1, periods, withinPeriods, missing = 'ignore' }) => {
       const alarm = new Alarm(scope, id, {

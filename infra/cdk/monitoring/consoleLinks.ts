@@ -1,6 +1,8 @@
 /** Links to the AWS console. */
+
 import { Token } from 'aws-cdk-lib';
 import { consoleUrl } from '../../../tasks/deploy/decide/deploymentPreflight.ts';
+import { dashboardName } from '../names.ts';
 
 export function consoleOf(region: string, service: 'states' | 'cloudwatch'): string {
   // The CDK CLI sets the variable to the region of the deployment.
@@ -8,6 +10,6 @@ export function consoleOf(region: string, service: 'states' | 'cloudwatch'): str
   return `${consoleUrl(known)}/${service}/home?region=${region}#`;
 }
 
-export function dashboardUrl(name: string, region: string): string {
-  return `${consoleOf(region, 'cloudwatch')}dashboards/dashboard/${name}`;
+export function dashboardUrl(cluster: string, region: string): string {
+  return `${consoleOf(region, 'cloudwatch')}dashboards/dashboard/${dashboardName(cluster, region)}`;
 }

@@ -6,6 +6,7 @@
 import * as v from 'valibot';
 import { leaseChoices } from '#model/data/leases.ts';
 import { largestQuotaMiB } from '#model/process/tuning.ts';
+import { laterDefaults } from '#model/record/clusterSettings.ts';
 import { latestPatch } from '#model/versions/minors.ts';
 import {
   boolean,
@@ -149,7 +150,7 @@ const networkFields = {
   ),
   advertiseNames: setting(
     boolean,
-    'Adds a DNS name of the cluster to [the member list](addresses.md#clients-that-follow-the-member-list), for clients such as Vault. Default: `true` for a new cluster on AWS, and `false` for an adopted, older or local one',
+    'Adds a DNS name of the cluster to [the member list](addresses.md#clients-that-follow-the-member-list), for clients such as Vault. Default: `true`, but `false` for a local cluster. After an adoption or with a load balancer, the cluster keeps its value',
   ),
 };
 
@@ -161,7 +162,8 @@ const databaseFields = {
   ),
   minimumHistoryMinutes: setting(
     duration(1, 1_440, 'm'),
-    'History that the agents keep when they [compact early](database.md#history). Default: 5 for a new cluster, and 60 for an adopted or older one',
+    'History that the agents keep when they [compact early](database.md#history).',
+    laterDefaults.minimumHistoryMinutes,
   ),
   defragmentAbovePercent: setting(
     whole(10, 100),
@@ -175,15 +177,14 @@ const databaseFields = {
   compareDataSeconds: setting(duration(1, 86_400), "Interval between two comparisons of the members' data.", 60),
   compareDataMiB: setting(
     size(0, 8_192, 'mib'),
-    'Above this size, that interval [grows with the data](database.md#comparisons). 0 means never. Default: 32 for a new cluster, and 0 for an adopted or older one',
+    'Above this size, that interval [grows with the data](database.md#comparisons). 0 means never.',
+    laterDefaults.compareDataMiB,
   ),
-  tuneMemory: setting(
-    boolean,
-    "Fits [etcd's memory](database.md#memory) to the instance. Default: `true` for a new cluster, and `false` for an adopted or older one",
-  ),
+  tuneMemory: setting(boolean, "Fits [etcd's memory](database.md#memory) to the instance.", laterDefaults.tuneMemory),
   boundLog: setting(
     boolean,
-    "Keeps [etcd's log](sizing.md#the-log) within a quarter of the instance's memory, whatever the size of the values. A lasting load of large values restarts the members. Default: `true` for a new cluster, and `false` for an adopted or older one",
+    "Keeps [etcd's log](sizing.md#the-log) within a quarter of the instance's memory, whatever the size of the values. A lasting load of large values restarts the members.",
+    laterDefaults.boundLog,
   ),
 };
 

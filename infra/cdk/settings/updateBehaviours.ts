@@ -57,7 +57,7 @@ export const updateBehaviours: Readonly<Record<keyof GivenSettings, UpdateBehavi
   natGateways: { ...immediate, refuses: `[to or from 0](${placementSteps})`, replaces: ['network'] },
   hostedZone: { ...refuse('[keep or retire the names](deploying.md#change-a-setting)'), replaces: ['zone'] },
   recordTtlSeconds: immediate,
-  advertiseNames: keepOnRemoval(restart),
+  advertiseNames: restart,
 
   clientCidrs: immediate,
   clientSecurityGroups: immediate,
@@ -69,13 +69,13 @@ export const updateBehaviours: Readonly<Record<keyof GivenSettings, UpdateBehavi
 
   quotaMiB: restart,
   compactionHours: keepOnRemoval(restart),
-  minimumHistoryMinutes: keepOnRemoval(immediate),
+  minimumHistoryMinutes: immediate,
   defragmentAbovePercent: immediate,
   defragmentFromMiB: immediate,
   compareDataSeconds: immediate,
-  compareDataMiB: keepOnRemoval(immediate),
-  tuneMemory: keepOnRemoval(restart),
-  boundLog: keepOnRemoval(restart),
+  compareDataMiB: immediate,
+  tuneMemory: restart,
+  boundLog: restart,
 
   maxRequestBytes: restart,
   maxTxnOps: restart,

@@ -15,7 +15,6 @@ import type { Machines } from '../operations/machines.ts';
 export interface ClusterParts {
   readonly cluster: string;
   readonly tls: boolean;
-  readonly dashboardName: string;
   readonly machines: Machines;
   readonly group: AutoScalingGroup;
   readonly table: Table;
@@ -62,11 +61,7 @@ export function createOutputs(stack: Stack, parts: ClusterParts): void {
     ['QueryDocumentName', queryDocumentName(cluster), 'Run Command document that only reads the state of an agent'],
     ['CertificateSigner', signer.functionName, 'Function that signs certificates: etcd-appliance client-certificate'],
     ['HostedZoneName', hostedZone.zoneName, 'Private hosted zone of the cluster'],
-    [
-      'DashboardConsole',
-      dashboardUrl(parts.dashboardName, stack.region),
-      'Dashboard with alarms, members and operations',
-    ],
+    ['DashboardConsole', dashboardUrl(cluster, stack.region), 'Dashboard with alarms, members and operations'],
     ['DiscoveryDomain', domain, 'Domain for clients that find the members with SRV records: --discovery-srv'],
     ['ClientEndpoints', endpointUrls(domain, parts.tls).join(), 'Endpoints that last as long as the cluster'],
     ['SecurityGroupId', network.securityGroup.securityGroupId, 'Security group of the members'],

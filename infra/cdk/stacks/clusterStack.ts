@@ -17,7 +17,7 @@ import { createDefaultAuthAlarms, onlyMetrics } from '../monitoring/clusterAlarm
 import { createDashboard } from '../monitoring/dashboard.ts';
 import { createEvents } from '../monitoring/events.ts';
 import { createMetricsLog } from '../monitoring/metrics.ts';
-import { bucketName, copyName, describeHomeStack, tableName } from '../names.ts';
+import { bucketName, copyName, dashboardName, describeHomeStack, tableName } from '../names.ts';
 import {
   createHostedZone,
   getZoneOwner,
@@ -96,7 +96,6 @@ export class ClusterStack extends RegionStack {
       create: this.customResources,
       instanceType: this.preflight.instanceType,
       membersBefore: this.preflight.membersBefore,
-      defaults: this.defaults,
       place: home,
       network,
       release,
@@ -119,9 +118,8 @@ export class ClusterStack extends RegionStack {
       keys,
     });
     this.clientAlias = clientAlias;
-    const { dashboardName } = this.defaults;
     this.users = createUsers(this, settings, clientAlias, () =>
-      this.preflight.judgeDefaultAuth(createDefaultAuthAlarms(this, { ...settings, dashboardName })),
+      this.preflight.judgeDefaultAuth(createDefaultAuthAlarms(this, settings)),
     );
     this.users.addAgents(role);
     const metrics = props.hasMetricsClients || settings.metricsSecurityGroups.length + settings.metricsCidrs.length > 0;
@@ -149,7 +147,6 @@ export class ClusterStack extends RegionStack {
       ...(only && { OnlyMetrics: Lazy.uncachedString({ produce: listMetrics }) }),
       ...(hasClientAlarms(settings) && { ClientAlarms: 'true' }),
       AgentSha256: release.sha256,
-      Defaults: this.defaults.choice,
       ...adoptionProperty(settings),
       ...this.users.properties,
       ...flagsProperty(settings),
@@ -186,7 +183,7 @@ export class ClusterStack extends RegionStack {
         ...resources,
         hostedZone,
         adopt,
-        maintenance: maintenanceOf(settings, this.defaults),
+        maintenance: maintenanceOf(settings),
         hasAlarmGate: buildAlarmGate(settings) !== null,
         copy: copy.bucket,
         ...origin,
@@ -194,10 +191,10 @@ export class ClusterStack extends RegionStack {
     });
     const machines = createMachines(this, settings, functions, signer);
     for (const machine of Object.values(machines)) shareRepeatedParts(machine);
-    const alarms = createHomeAlarms(this, { ...settings, dashboardName }, machines, group);
+    const alarms = createHomeAlarms(this, settings, machines, group);
     createDashboard(this, {
       cluster,
-      name: dashboardName,
+      name: dashboardName(cluster, this.region),
       groups: settings.regions?.map(({ region }) => ({ name: getGroupName(cluster), region })) ?? [
         { name: group.autoScalingGroupName },
       ],
@@ -214,7 +211,6 @@ export class ClusterStack extends RegionStack {
     createOutputs(this, {
       cluster,
       tls: settings.tls,
-      dashboardName,
       machines,
       group,
       table,

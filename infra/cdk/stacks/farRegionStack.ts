@@ -41,7 +41,6 @@ export class FarRegionStack extends RegionStack {
       create: this.customResources,
       instanceType: this.preflight.instanceType,
       membersBefore: this.preflight.membersBefore,
-      defaults: this.defaults,
       place: far,
       network: this.network,
       resources,
@@ -52,8 +51,7 @@ export class FarRegionStack extends RegionStack {
     users.addAgents(role);
     this.#group = group;
     this.#tags = settings.tags;
-    const forAlarms = { ...settings, dashboardName: this.defaults.dashboardName };
-    if (settings.cloudWatch !== 'minimal') createGroupAlarm(this, forAlarms, group, far.members);
+    if (settings.cloudWatch !== 'minimal') createGroupAlarm(this, settings, group, far.members);
     acceptNetworkFindings(this.network);
     this.output('ClusterName', cluster, 'Name of the cluster');
     this.output('HomeRegion', homeRegion, 'Where the cluster record, the state machines and the dashboard are');

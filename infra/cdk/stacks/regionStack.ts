@@ -4,7 +4,6 @@ import type { Construct } from 'constructs';
 import { type CustomResources, createCustomResources } from '../customResources/customResources.ts';
 import { createMemoryProbe } from '../customResources/memoryProbe.ts';
 import { createPreflight, type Preflight } from '../customResources/preflight.ts';
-import { createStackDefaults, type StackDefaults } from '../customResources/stackDefaults.ts';
 import type { Bundles } from '../operations/builtBundles.ts';
 import { createTasksLog, type FunctionDefaults } from '../operations/functions.ts';
 import { type Resources, resourcesAtHome } from '../operations/grants.ts';
@@ -23,7 +22,6 @@ export class RegionStack extends Stack {
   protected readonly functions: FunctionDefaults;
   protected readonly customResources: CustomResources;
   readonly preflight: Preflight;
-  protected readonly defaults: StackDefaults;
   /** Resources of the home region, by name. */
   protected readonly atHome: Resources;
 
@@ -48,7 +46,6 @@ export class RegionStack extends Stack {
       ...deploy,
       ...(place === settings.home && { probe: createMemoryProbe(this, settings, this.functions, role) }),
     });
-    this.defaults = createStackDefaults(this, settings, place, deploy.create);
     scheduleReleases();
   }
 

@@ -88,12 +88,8 @@ async function cleanUpStack(stack: OwnStack, cleaning: Cleaning, outcome: Outcom
     deleteStack(stack, cleaning).then(() => `deleted the stack ${stack.name}`),
   );
   const current = await resourcesOf(stack).catch(() => null);
-  // The resource StackDefaults is retained, and stands for nothing in the account.
   const remaining = (current ?? stack.resources).filter(
-    (one) =>
-      one.PhysicalResourceId &&
-      one.ResourceStatus !== 'DELETE_COMPLETE' &&
-      one.ResourceType !== 'Custom::StackDefaults',
+    (one) => one.PhysicalResourceId && one.ResourceStatus !== 'DELETE_COMPLETE',
   );
   if (!isDeleted && remaining.some(usesRecord)) outcome.neededBy ??= stack.name;
   for (const { ResourceType: type = '', PhysicalResourceId: name = '' } of remaining) {

@@ -2,7 +2,7 @@
 import { EC2Client, type Filter, type Image, paginateDescribeImages } from '@aws-sdk/client-ec2';
 import { listed } from '../../../tasks/aws/pages.ts';
 import { getParameter } from '../../../tasks/aws/parameters.ts';
-import { amazonLinuxParameter } from '../../cdk/customResources/stackDefaults.ts';
+import { amazonLinuxParameter } from '../../cdk/members/image.ts';
 import { parseSettings } from '../../cdk/settings/settings.ts';
 import { patient } from './account.ts';
 import type { Plan } from './plan.ts';

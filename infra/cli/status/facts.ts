@@ -101,8 +101,6 @@ export interface StatusFacts {
   readonly unlikelyPrefixes?: readonly string[];
   /** The setting. Absent if the settings could not be read. */
   readonly advertiseNames?: boolean;
-  /** The settings for the upkeep of the database. Absent if the settings could not be read. */
-  readonly upkeep?: UpkeepSettings;
   /** Absent if there is no backup, or DynamoDB does not answer. */
   readonly backupSizes?: BackupSizes;
   /** The times of the last day that gaps of the archive leave out. Absent if there are none. */
@@ -160,12 +158,6 @@ export interface OperationWait {
 export interface BackupSizes extends Pick<LastBackup, 'at' | 'bytes' | 'databaseBytes'> {
   /** What was archived since it began. */
   readonly logBytesSince: number;
-}
-
-export interface UpkeepSettings {
-  readonly compareDataSeconds: number;
-  readonly compareDataMiB: number;
-  readonly tuneMemory: boolean;
 }
 
 export interface UserTrust {

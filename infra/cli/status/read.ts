@@ -3,7 +3,7 @@
 import { clusterDomain } from '#model/dns/dnsRecords.ts';
 import { listWantedRegions } from '#model/dns/placement.ts';
 import { hasSeparateHttpPort } from '#model/process/flags.ts';
-import { type ClusterSettings, resolveLaterSettings } from '#model/record/clusterSettings.ts';
+import type { ClusterSettings } from '#model/record/clusterSettings.ts';
 import { freed } from '#model/rules/lockRules.ts';
 import { listRevoked, selectUnexpired } from '#model/security/revocations.ts';
 import { listSuspensionProblems } from '#model/users/differences.ts';
@@ -140,7 +140,7 @@ export async function readStatus(outputs: Outputs, options: StatusOptions = {}):
     ...(settings?.adopt && { adoption: adoption?.phase ?? 'none' }),
     ...(settings && { access: { auth: settings.auth ?? null, users: Object.keys(settings.users ?? {}) } }),
     unlikelyPrefixes: describeUnlikelyPrefixes(settings?.users),
-    ...(settings && selectAdvisedSettings(settings)),
+    ...(settings && { advertiseNames: settings.advertiseNames }),
     ...archiveFacts,
     ...authFacts,
     ...takenBackFacts,
@@ -213,12 +213,6 @@ async function readArchiveFacts(outputs: Outputs): Promise<Pick<StatusFacts, 'ba
   const { at, bytes, databaseBytes, archivedBytes } = backup.last;
   const logBytesSince = archive?.id === backup.last.archive ? archive.bytes - archivedBytes : 0;
   return { ...gaps, backupSizes: { at, bytes, ...(databaseBytes !== undefined && { databaseBytes }), logBytesSince } };
-}
-
-/** Returns the settings for which `status` can recommend another value. */
-function selectAdvisedSettings(settings: ClusterSettings): Pick<StatusFacts, 'advertiseNames' | 'upkeep'> {
-  const { advertiseNames, compareDataMiB, tuneMemory } = resolveLaterSettings(settings);
-  return { advertiseNames, upkeep: { compareDataSeconds: settings.compareDataSeconds, compareDataMiB, tuneMemory } };
 }
 
 /** Only the table lists the regions, and only a stack with the setting `regions` has MultiregionMigration. */

@@ -18,7 +18,6 @@ import { warnOfLoss } from './lostUnderLock.ts';
 import { warnOfSlowMembers } from './sickMembers.ts';
 import { warnOfSize } from './sizeWarnings.ts';
 import { warnOfLayout } from './survival.ts';
-import { recommendUpkeep } from './upkeepWarnings.ts';
 
 export function warningsOf(facts: StatusFacts): readonly Warning[] {
   return [
@@ -39,7 +38,6 @@ export function warningsOf(facts: StatusFacts): readonly Warning[] {
     ...ofLastStart(facts),
     ...warnOfGaps(facts),
     ...ofMemberList(facts),
-    ...recommendUpkeep(facts),
     ...warnOfSize(facts),
   ];
 }

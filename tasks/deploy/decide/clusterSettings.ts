@@ -5,8 +5,8 @@ import {
   agentSettings,
   type ClusterSettings,
   type LaterSettings,
+  laterDefaults,
   type RegionOfCluster,
-  resolveLaterSettings,
   type ZoneOwner,
 } from '#model/record/clusterSettings.ts';
 import { type ListedRegion, parseListedRegions } from '../../shared/decide/regionStacks.ts';
@@ -47,11 +47,9 @@ export interface SettingsProperties extends AgentProperties {
   readonly AlarmGate?: string;
   readonly UpgradeAlarms?: string;
   readonly AgentSha256: string;
-  /** The attribute of the resource `StackDefaults`. */
-  readonly Defaults?: string;
   /** JSON with the settings `adopt` and `legacyNames`. Absent: neither. */
   readonly Adoption?: string;
-  /** JSON of the `LaterSettings` that the operator has set. The others keep their values. */
+  /** JSON of `LaterSettings`. An absent one has its default. */
   readonly Later?: string;
   /** JSON of `Monitoring`. */
   readonly Monitoring?: string;
@@ -72,13 +70,6 @@ export interface SettingsProperties extends AgentProperties {
 export const unchanged = 'unchanged';
 /** Values of new clusters. Without compaction, the history fills the database up to its quota. */
 const ofNewClusters: Partial<AgentSettings> = { compactionHours: 24 };
-export const laterOfNewClusters: LaterSettings = {
-  minimumHistoryMinutes: 5,
-  compareDataMiB: 32,
-  tuneMemory: true,
-  boundLog: true,
-  advertiseNames: true,
-};
 /** A rollback cannot restore compacted history, and the clients of an adopted cluster may read it. */
 const ofAdoptedClusters: Partial<AgentSettings> = { compactionHours: 0 };
 
@@ -95,20 +86,22 @@ export function agentProperties(
 ): AgentProperties & Pick<SettingsProperties, 'Later'> {
   const textOf = (name: keyof AgentSettings) => String(settings[name] ?? unchanged);
   const numbers = Object.fromEntries(agentSettings.map((name) => [propertyOf(name), textOf(name)])) as AgentProperties;
-  const Later = JSON.stringify(settings, Object.keys(laterOfNewClusters));
-  return { ...numbers, ...(Later !== '{}' && { Later }) };
+  const Later = JSON.stringify(settings, [...Object.keys(laterDefaults), 'advertiseNames']);
+  return { ...numbers, Later };
 }
 
 /**
  * Returns the settings.
  * @param writtenAt ISO 8601
  * @param before settings of the previous deployment, or null for a new cluster
+ * @param hasAdoption whether the record has an adoption, which outlasts the setting `adopt`
  * @throws Error with the name of a missing or invalid property
  */
 export function settingsFrom(
   properties: Readonly<Record<string, string>>,
   writtenAt: string,
   before: ClusterSettings | null,
+  hasAdoption = false,
 ): ClusterSettings {
   const text = (name: keyof SettingsProperties) => {
     const value = properties[name];
@@ -128,6 +121,9 @@ export function settingsFrom(
   };
   // A later deployment must not repeat the request: another clone may have taken the names since.
   const requestedBefore = before?.stackId === properties.StackId ? before?.takeoverRequestedAt : undefined;
+  // The running clients of an adopted cluster, or of a load balancer, may be unable to resolve an advertised name.
+  const keepsAddresses =
+    hasAdoption || adoption.adopt !== undefined || (before !== null && properties.TargetGroupArn !== undefined);
   return {
     cluster: text('Cluster'),
     item: 'settings',
@@ -139,7 +135,8 @@ export function settingsFrom(
     ),
     hostedZone: { id: text('HostedZoneId'), name: text('HostedZoneName') },
     ...(Object.fromEntries(agentSettings.map((name) => [name, numberOf(name)])) as AgentSettings),
-    ...resolveLaterSettings(before ?? (adoption.adopt === undefined ? laterOfNewClusters : {})),
+    ...laterDefaults,
+    advertiseNames: !keepsAddresses || before?.advertiseNames === true,
     ...(JSON.parse(properties.Later ?? '{}') as Partial<LaterSettings>),
     copyRegion: text('CopyRegion'),
     logGroupName: text('LogGroupName'),
@@ -150,7 +147,6 @@ export function settingsFrom(
     ...(properties.Stages !== undefined && { stages: JSON.parse(properties.Stages) }),
     ...(properties.TakeOverNames === 'true' && { takeoverRequestedAt: requestedBefore ?? writtenAt }),
     ...(properties.CertificateDays !== undefined && { certificateDays: whole('CertificateDays') }),
-    ...(properties.Defaults === 'current' && { defaults: 'current' }),
     ...(properties.OnlyMetrics !== undefined && { onlyMetrics: properties.OnlyMetrics.split(',') }),
     ...(properties.ClientAlarms === 'true' && { clientAlarms: true }),
     ...(properties.AlarmGate !== undefined && {

@@ -82,7 +82,7 @@ export function runningDuties(more: object = {}) {
     group: { desiredCapacity: 3 },
     peers: [{ address: '10.0.0.2', version: '3.5.36', clusterVersion: '3.5.0', healthy: true }],
     regions: [{ region: 'r', wanted: 3, group: null }],
-    settings: { hostedZone: { name: 'internal' }, recordTtlSeconds: 6, compareDataSeconds: 600 },
+    settings: { hostedZone: { name: 'internal' }, recordTtlSeconds: 6, compareDataSeconds: 600, compareDataMiB: 0 },
   });
   const record = {
     readDuties: noted('readDuties', none),

@@ -32,7 +32,8 @@ async function createWithLargeLog(): Promise<TestCluster> {
 }
 
 async function deployThisRelease(cluster: TestCluster): Promise<void> {
-  await deployCluster(cluster.localAws, await prepareTestCluster(options));
+  const unchanged = { ...options, settings: { ...settings, boundLog: false, advertiseNames: false } };
+  await deployCluster(cluster.localAws, await prepareTestCluster(unchanged));
   keepEndpoints(cluster);
   await within(120_000, 'the new agents', async () => (await cluster.members()).every(({ status }) => status?.log));
 }
@@ -47,7 +48,6 @@ async function expectData(cluster: TestCluster): Promise<void> {
 test('status warns first and explains the crashes then, and the members hold all data', async () => {
   const cluster = await createWithLargeLog();
   await deployThisRelease(cluster);
-  // The new default has not changed the running cluster.
   for (const { status } of await settled(cluster, 3)) expect(status?.etcd.starts).toBe(1);
   // The archive can be behind after the load, which `status` reports only after a minute.
   await archived(cluster);

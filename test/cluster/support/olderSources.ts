@@ -9,6 +9,9 @@ import { findPredecessor } from '../earlierReleases/predecessor.ts';
 
 const project = join(import.meta.dirname, '../../..');
 
+/** The last commit of 1.4. */
+export const lastOfOneFour = 'c501f023';
+
 /** The last commit with at most two regions. */
 export const lastWithTwoRegions = 'c31fb2ec';
 

@@ -2,7 +2,7 @@
 import { unmarshall } from '@aws-sdk/util-dynamodb';
 import { expect, test } from '@jest/globals';
 import { buildDesiredRecords } from '#model/dns/dnsRecords.ts';
-import { type AgentSettings, agentSettings } from '#model/record/clusterSettings.ts';
+import { type AgentSettings, agentSettings, laterDefaults } from '#model/record/clusterSettings.ts';
 import { agentProperties } from '../../../tasks/deploy/decide/clusterSettings.ts';
 import { handler as publishAgent } from '../../../tasks/deploy/publishAgent.ts';
 import { handler as publishSettings } from '../../../tasks/deploy/publishSettings.ts';
@@ -65,6 +65,13 @@ test.each([
   },
 );
 
+test('an adopted cluster advertises no name, also after the setting adopt is removed', async () => {
+  answer(recordWith({ settings: { compactionHours: 0, advertiseNames: false }, adoption: { phase: 'finished' } }));
+  const { TargetGroupArn: _, ...withoutLoadBalancer } = properties;
+  await publishSettings(eventOf('Update', withoutLoadBalancer));
+  expect(written()).toMatchObject([{ advertiseNames: false }]);
+});
+
 test.each(['Create', 'Update'] as const)('%s writes the settings, and keeps values that are not set', async (type) => {
   answer(recordWith({ settings: { compactionHours: 48 } }));
   expect(await publishSettings(eventOf(type, properties))).toEqual({ physicalId: 'settings of etcd' });
@@ -81,11 +88,8 @@ test.each(['Create', 'Update'] as const)('%s writes the settings, and keeps valu
       writtenAt: startedAt,
       ...numbers,
       compactionHours: 48,
-      // An existing cluster does not get the values of new ones.
-      minimumHistoryMinutes: 60,
-      compareDataMiB: 0,
-      tuneMemory: false,
-      boundLog: false,
+      ...laterDefaults,
+      // It has a load balancer.
       advertiseNames: false,
       regions: [
         { region: home, members: 2 },

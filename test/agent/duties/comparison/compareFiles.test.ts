@@ -54,7 +54,7 @@ async function compared(third: Third, { later, known, ofOther, isRoutine, haveAg
   const members = peers.map(({ address }, at) =>
     knownMember(`i-${at + 1}`, { id: `${at + 1}`, peerUrls: [`http://${address}:2380`] }),
   );
-  const state = { members, peers, leaderId: '1', settings: { compareDataSeconds: 60 } };
+  const state = { members, peers, leaderId: '1', settings: { compareDataSeconds: 60, compareDataMiB: 0 } };
   let byEtcd: HashRequest['byEtcd'];
   let claim = null as ComparisonRecord | null;
   let [nowMs, attempt, requestedAt] = [0, -1, ''];

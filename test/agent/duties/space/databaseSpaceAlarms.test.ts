@@ -40,7 +40,13 @@ async function cluster(...given: Size[]) {
   const state = {
     members: [1, 2, 3].map((n) => knownMember(`i-${n}`, { id: `${n}`, peerUrls: [`http://127.0.0.${n}:2380`] })),
     peers: addresses.map((address) => ({ address, version: '3.5.36', healthy: true })),
-    settings: { compactionHours: 24, defragmentAbovePercent: 50, defragmentFromMiB: 50, quotaMiB: 100 },
+    settings: {
+      compactionHours: 24,
+      minimumHistoryMinutes: 60,
+      defragmentAbovePercent: 50,
+      defragmentFromMiB: 50,
+      quotaMiB: 100,
+    },
     clusterId: 'c',
     leaderId: '1',
   };

@@ -229,8 +229,8 @@ test('near the quota, only the minimum is kept, and keys alone cause no further 
   expect(kept).toEqual([5 * minute]);
 });
 
-test('a cluster from before the setting keeps an hour', async () => {
-  const { run, kept } = await cluster({});
+test('a cluster with 60 minutes keeps an hour', async () => {
+  const { run, kept } = await cluster({ minimumHistoryMinutes: 60 });
   await run(100 * minute, { updates: 10 });
   expect(Math.min(...kept)).toBe(hour);
 });
@@ -267,7 +267,7 @@ test.each([
   ['history that nothing compacts', { compactionHours: 0 }, { updates: 0.3 }, '1970-01-03'],
   ['new keys before the first compaction', {}, { keys: 0.3 }, '1970-01-03'],
 ])('the forecast for %s', async (_, settings, writes, expected) => {
-  const { run, fullOn } = await cluster(settings);
+  const { run, fullOn } = await cluster({ minimumHistoryMinutes: 60, ...settings });
   await run(20 * hour, writes);
   expect(fullOn()).toBe(expected);
 });

@@ -19,7 +19,7 @@ export function synthesizeAlarms(given: object): ReadonlyMap<string, MetricAlarm
   const machines = createAllMachines(settings);
   const stack = Stack.of(machines.ClusterBootstrap);
   const group = AutoScalingGroup.fromAutoScalingGroupName(stack, 'Group', 'group');
-  createHomeAlarms(stack, { ...settings, dashboardName: 'dashboard' }, machines, group);
+  createHomeAlarms(stack, settings, machines, group);
   return new Map(
     Object.entries(Template.fromStack(stack).findResources('AWS::CloudWatch::Alarm')).map(([id, { Properties }]) => [
       id.slice(0, -8),

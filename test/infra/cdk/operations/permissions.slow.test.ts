@@ -81,11 +81,6 @@ test.each([
   expect(isAllowed(statements, { action: 'events:PutEvents', resource: '*', context })).toBe(expected);
 });
 
-test('CloudFormation does not resolve the image with the former kernel, and the function may read it', () => {
-  expect(JSON.stringify(template.Parameters)).not.toContain('kernel-6.1');
-  expect(JSON.stringify(allowing(/^ssm:GetParameter$/))).toMatch(/StackDefaultsPolicy.*kernel-6\.1/);
-});
-
 test('only functions can write releases, because members run them', () => {
   const writing = allowing(/^s3:Put/).filter(({ statement }) =>
     JSON.stringify(statement.Resource).includes('/releases/'),

@@ -8,7 +8,7 @@ test.each(['full', 'reduced', 'minimal'])(
   (cloudWatch) => {
     const has = (auth?: boolean) => {
       const settings = parseSettings({ cloudWatch, auth });
-      const alarms = createClusterAlarms(new Stack(new App()), { ...settings, dashboardName: 'etcd' });
+      const alarms = createClusterAlarms(new Stack(new App()), settings);
       const isPublished = onlyMetrics(settings)?.includes('AuthNotEnforced') ?? true;
       return isPublished && alarms.some(({ node }) => node.id === 'AuthNotEnforced');
     };

@@ -5,10 +5,8 @@ import type { Template } from '../synthesized.ts';
 const id = 'i'.repeat(36);
 const arn = (service: string, rest: string) => `arn:aws:${service}:ap-southeast-7:123456789012:${rest}`;
 
-function standIn({ Resources }: Template, logicalId: string, attribute = ''): string {
+function standIn({ Resources }: Template, logicalId: string): string {
   const { Type = '', Properties = {} } = Resources[logicalId] ?? {};
-  // As for a new stack.
-  if (Type === 'Custom::StackDefaults' && typeof Properties[attribute] === 'string') return Properties[attribute];
   if (Type.endsWith('Bucket')) return `arn:aws:s3:::${Properties.BucketName}`;
   if (Type.endsWith('Table')) return arn('dynamodb', `table/${Properties.TableName}`);
   if (Type.endsWith('StateMachine')) return arn('states', `stateMachine:${Properties.StateMachineName}`);
@@ -21,7 +19,7 @@ export function withValues(template: Template): Template {
     'AWS::URLSuffix': 'amazonaws.com',
     'AWS::StackId': arn('cloudformation', `stack/etcd-${'n'.repeat(28)}/${id}`),
   };
-  const reference = (logicalId: string, attribute?: string) => standIn(template, logicalId, attribute);
+  const reference = (logicalId: string) => standIn(template, logicalId);
   const scope = { pseudo, parameters: {}, zones: [], reference, attribute: reference, imported: reference };
   // Values such as the ARNs of the authority's keys are selected from one attribute.
   const selected = (_key: string, value?: { 'Fn::Select'?: readonly unknown[] }) =>

@@ -13,7 +13,7 @@ beforeAll(async () => {
 });
 
 test('the image fits the architecture', () => {
-  expect(JSON.stringify(propertiesOf(other, 'Custom::StackDefaults')[0]?.ImageId)).toMatch(/arm64/i);
+  expect(JSON.stringify(propertiesOf(other, 'Custom::MemberImage')[0]?.Newest)).toMatch(/arm64/i);
 });
 
 test('with the smallest sizes, no function has more than 512 MiB of memory or storage', async () => {

@@ -44,30 +44,36 @@ describe('the hours of history', () => {
   });
 });
 
-test('settings that release 1.0 lacks get their new defaults only in a new cluster, and then keep their values', () => {
-  const created = settingsFrom(properties, 'now', null);
-  const { minimumHistoryMinutes, compareDataMiB, tuneMemory, ...older } = created;
-  expect([minimumHistoryMinutes, Number(compareDataMiB) > 0, tuneMemory]).toEqual([5, true, true]);
-  expect(settingsFrom(properties, 'now', created)).toEqual(created);
-  const asBefore = { minimumHistoryMinutes: 60, compareDataMiB: 0, tuneMemory: false };
-  expect(settingsFrom(properties, 'now', older)).toMatchObject(asBefore);
-  expect(settingsFrom({ ...properties, Adoption: '{"adopt":{}}' }, 'now', null)).toMatchObject(asBefore);
-  const given = { ...agentProperties({ tuneMemory: true }), ...properties };
-  expect(settingsFrom(given, 'now', older)).toMatchObject({ ...asBefore, tuneMemory: true });
+const adopting = { Adoption: '{"adopt":{}}' };
+const balanced = { LoadBalancerName: 'nlb', TargetGroupArn: 'targets' };
+/** What release 1.4 has stored for a cluster that 1.0 has created. */
+const ofOneZero = { minimumHistoryMinutes: 60, compareDataMiB: 0, tuneMemory: false, boundLog: false };
+
+test('a running or adopted cluster gets the defaults of a new one, unless the template names a value', () => {
+  const { advertiseNames: _, ...created } = settingsFrom(properties, 'now', null);
+  expect(created).toMatchObject({ tuneMemory: true, boundLog: true });
+  const running = { ...created, ...ofOneZero, advertiseNames: false };
+  expect(settingsFrom(properties, 'now', running)).toMatchObject(created);
+  expect(settingsFrom({ ...properties, ...adopting }, 'now', null)).toMatchObject(created);
+  const Later = agentProperties(ofOneZero).Later ?? '';
+  expect(settingsFrom({ ...properties, Later }, 'now', null)).toMatchObject(ofOneZero);
 });
 
-test('only a new cluster advertises names by default, and each cluster keeps its choice', () => {
-  const created = settingsFrom(properties, 'now', null);
-  const { advertiseNames, ...running } = created;
-  const adopted = settingsFrom({ ...properties, Adoption: '{"adopt":{}}' }, 'now', null);
-  const deployedOver = (before: typeof created, given = {}) =>
-    settingsFrom({ ...agentProperties(given), ...properties }, 'now', before);
-  const [optedIn, optedOut] = [
-    deployedOver(running, { advertiseNames: true }),
-    deployedOver(created, { advertiseNames: false }),
-  ];
-  const later = [created, running, adopted, optedIn, optedOut].map((before) => deployedOver(before).advertiseNames);
-  expect([advertiseNames, ...later]).toEqual([true, true, false, false, true, false]);
+test.each<[string, object, boolean | null | undefined, boolean, boolean?]>([
+  ['a new cluster', {}, null, true],
+  ['a new cluster with a load balancer', balanced, null, true],
+  ['a running cluster', {}, false, true],
+  ['a cluster that adopts', adopting, null, false],
+  ['a cluster that has adopted', {}, false, false, true],
+  ['a cluster that has adopted, and advertises', {}, true, true, true],
+  ['a running cluster with a load balancer', balanced, false, false],
+  ['a running cluster with a load balancer, which advertises', balanced, true, true],
+  ['a load balancer, and an item without the setting', balanced, undefined, false],
+  ['a cluster that opts out', { Later: '{"advertiseNames":false}' }, true, false],
+  ['a cluster that opts in', { ...adopting, Later: '{"advertiseNames":true}' }, false, true],
+])('advertiseNames for %s', (_what, more, stored, expected, hasAdoption = false) => {
+  const before = stored === null ? null : { ...having(0), advertiseNames: stored as boolean };
+  expect(settingsFrom({ ...properties, ...more }, 'now', before, hasAdoption).advertiseNames).toBe(expected);
 });
 
 test.each<[object, string]>([

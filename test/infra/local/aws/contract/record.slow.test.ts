@@ -3,7 +3,7 @@
 import { DynamoDB, paginateQuery } from '@aws-sdk/client-dynamodb';
 import { unmarshall } from '@aws-sdk/util-dynamodb';
 import { afterAll, beforeAll, beforeEach, expect, test } from '@jest/globals';
-import { type AgentSettings, agentSettings } from '#model/record/clusterSettings.ts';
+import { type AgentSettings, agentSettings, laterDefaults } from '#model/record/clusterSettings.ts';
 import type { BootstrapRecord, LockRecord } from '#model/record/record.ts';
 import { type ClusterRecord, createRecord } from '../../../../../agent/clients/aws/record.ts';
 import { clearAccountCaches } from '../../../../../tasks/aws/clients.ts';
@@ -119,6 +119,8 @@ describeTargets('the cluster record', (target) => {
       hostedZone: { id: 'Z1', name: 'etcd.internal' },
       copyRegion: 'none',
       ...(Object.fromEntries(agentSettings.map((name) => [name, 1])) as AgentSettings),
+      ...laterDefaults,
+      advertiseNames: false,
       logGroupName: '/etcd-appliance/etcd',
       agentSha256: 'a1b2',
       writtenAt: '2026-01-01T00:00:00.000Z',
