@@ -79,7 +79,6 @@ const ofConsoles: readonly (readonly [action: string, resource: string, least: O
   ['dynamodb:DescribeTable', 'arn:aws:dynamodb:eu-west-1:123456789012:table/etcd-shop', 'operate'],
   ['cloudwatch:ListDashboards', '*', 'read'],
   ['cloudwatch:GetDashboard', 'arn:aws:cloudwatch::123456789012:dashboard/etcd-shop-eu-west-1', 'read'],
-  ['cloudwatch:GetDashboard', 'arn:aws:cloudwatch::123456789012:dashboard/etcd-shop', 'read'],
   ['cloudwatch:GetMetricData', '*', 'read'],
   ['cloudwatch:DescribeAlarms', '*', 'read'],
   ['cloudwatch:DescribeAlarmHistory', '*', 'read'],
