@@ -8,7 +8,7 @@ export type Variables = Readonly<Record<string, string>>;
 const othersMiB = 1_024;
 
 /** These minors keep 100,000 entries in memory, and all others 10,000 (CHANGELOG-3.2, CHANGELOG-3.6). */
-export function keepsManyEntries(version: string): boolean {
+function keepsManyEntries(version: string): boolean {
   return compareVersions(version, '3.2.0') >= 0 && compareVersions(version, '3.6.0') < 0;
 }
 

@@ -6,7 +6,7 @@ import type { Description } from '../../../agent/protocol.ts';
 import type { StatusFacts, Warning } from './facts.ts';
 
 /** A member that does not serve can lack data. */
-export function listCurrentDatabases(agents: readonly Description[]): readonly DatabaseSize[] {
+function listCurrentDatabases(agents: readonly Description[]): readonly DatabaseSize[] {
   return agents.flatMap(({ answersReads, database }) => (answersReads && database) || []);
 }
 
