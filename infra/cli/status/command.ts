@@ -1,5 +1,6 @@
 /** `etcd-appliance status`: shows the state and the problems of a cluster on AWS or on this machine. */
 
+import { listBrokenLinks } from '../../../tasks/shared/decide/brokenLinks.ts';
 import { formatCommand, inCommandWords, type Typed } from '../operations/advice.ts';
 import { listWayLines } from '../operations/waysOut.ts';
 import {
@@ -86,7 +87,12 @@ async function status(of: ClusterLocation, outputs: Outputs, { json, verbose }: 
     ...way,
     command: formatCommand(way, typed, facts.halted?.haltedInput),
   }));
-  const judged = { verdict: verdictOf(facts, found), ...describeService(facts), survives: judgeSurvival(facts) };
+  const judged = {
+    verdict: verdictOf(facts, found),
+    ...describeService(facts),
+    brokenLinks: listBrokenLinks(facts.group.instances),
+    survives: judgeSurvival(facts),
+  };
   if (json) return print(jsonText({ ok, problems, warnings, waysOut, ...judged, ...facts }), ok ? 0 : 1);
   // Programs cannot resolve the names of a local cluster, so a person is not told to advertise them.
   const { advertiseNames, ...withoutSetting } = facts;

@@ -67,6 +67,7 @@ test('--json has the verdict and the voters beside its earlier fields', async ()
     ...healthy,
     ok: true,
     serves: true,
+    brokenLinks: [],
     voters,
     verdict: { level: 'healthy' },
   });
