@@ -52,7 +52,7 @@ export function buildDnsFacts(
   const findAddress = (name: string) => findInstance(name)?.address;
   // EC2 lists no instances of a region that does not answer.
   const isRunning = ({ name, instance, isGivenUp }: KnownMember) =>
-    instance !== 'gone' && !isGivenUp && (findInstance(name)?.state ?? 'running') === 'running';
+    name !== '' && instance !== 'gone' && !isGivenUp && (findInstance(name)?.state ?? 'running') === 'running';
   const members = correctView(state.members, isRunning);
   const { hostedZone, recordTtlSeconds, legacyNames, loadBalancer, takeoverRequestedAt } = settings;
   const going = new Set(listTerminating(regions));

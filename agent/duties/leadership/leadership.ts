@@ -80,13 +80,14 @@ export function createLeadership(context: AgentContext): Leadership {
     const ownId = observation.member?.id ?? null;
     if (!mustKnow || ownId === null) return null;
     const listed = listMembersWithFastDisks({ id: ownId, name: identity.instanceId }, disk);
-    return { members: await Promise.all(listed.map(addNotedDiagnosis)), version };
+    return { members: await Promise.all(listed.map(addAgentNote)), version };
   }
 
   /** The view is also missing if all members are sick. A record that does not answer must not keep a slow leader. */
-  async function addNotedDiagnosis(member: KnownMember): Promise<KnownMember> {
+  async function addAgentNote(member: KnownMember): Promise<KnownMember> {
     const presence = member.name === '' ? null : await record.readPresence(member.name).catch(fallBackTo(null));
-    return presence?.diagnosis === undefined ? member : { ...member, diagnosis: presence.diagnosis };
+    const { diagnosis, peerPorts } = presence ?? {};
+    return { ...member, ...(diagnosis && { diagnosis }), ...(peerPorts && { peerPorts }) };
   }
 
   async function countUnconfirmed({ move, reason }: MoveDecision): Promise<void> {
