@@ -6,7 +6,7 @@ import {
   type SdkCommand,
   watchAttempts,
 } from '#model/reports/failedCalls.ts';
-import { Fault, silenceAdvice } from '#model/reports/faults.ts';
+import { Fault } from '#model/reports/faults.ts';
 import { inOwnRegion, perRegion } from './clients.ts';
 
 /** From the first attempt on, with the SDK's retries. The SDK itself has no timeout. */
@@ -17,7 +17,7 @@ export class SilentRegion extends Fault {
   readonly reason: string;
 
   constructor(region: string, reason: string) {
-    super('AwsUnavailable', `${region} does not answer: ${reason}${silenceAdvice}`, {
+    super('AwsUnavailable', `${region} does not answer: ${reason}`, {
       heading: 'region-not-answering',
     });
     this.reason = reason;

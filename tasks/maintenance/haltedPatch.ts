@@ -7,7 +7,7 @@ import { readGroups } from '../aws/group.ts';
 import { readSettings, readUpgrade } from '../aws/record.ts';
 import { listAlarmProblems } from '../shared/decide/alarmStates.ts';
 import { stayingIds } from '../shared/decide/group.ts';
-import { readInTime } from '../shared/haltFacts.ts';
+import { readInTime } from '../shared/inTime.ts';
 import { describeMembers, retryTransientProblems } from '../shared/queryAgents.ts';
 import { readAlarmStates } from '../shared/readAlarmStates.ts';
 import type { LockHolder } from '../shared/tasks.ts';

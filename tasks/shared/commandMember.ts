@@ -1,7 +1,7 @@
 import type { FaultName } from '#model/reports/faults.ts';
 import { readLock } from '../aws/record.ts';
 import { watchMembers } from './afterLoss.ts';
-import { readInTime } from './haltFacts.ts';
+import { readInTime } from './inTime.ts';
 import { startUnderLock } from './lease.ts';
 
 /** Together, they are shorter than the wait for the command itself. */

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { describeError } from '../../agent/host/errors.ts';
 import type { Commands } from '../../agent/protocol.ts';
 import { answerTimeoutMs, sendToAgent } from '../aws/runCommand.ts';
+import { SilentRegion } from '../aws/silentRegion.ts';
 import type { MemberSurvey } from './decide/clusterFacts.ts';
 import type { Problems } from './decide/clusterProblems.ts';
 import type { ClusterInstance } from './decide/group.ts';
@@ -27,7 +28,12 @@ export async function describeMembers(
   timeoutMs?: number,
 ): Promise<readonly MemberReport[]> {
   const answers = await queryEach(instanceIds, execution, 'describe', timeoutMs);
-  return answers.map(({ instanceId, result, problem }) => ({ instanceId, description: result, problem }));
+  return answers.map(({ instanceId, result, problem, isRegionSilent }) => ({
+    instanceId,
+    description: result,
+    problem,
+    ...(isRegionSilent && { isRegionSilent }),
+  }));
 }
 
 /** As describeMembers, for the instances that EC2 reports as running. */
@@ -100,6 +106,7 @@ interface Answer<Result> {
   readonly result: Result | null;
   /** Why it did not answer. */
   readonly problem: string;
+  readonly isRegionSilent?: true;
 }
 
 type Question = 'describe' | 'survey' | 'surveyOldCluster';
@@ -135,7 +142,11 @@ export async function queryAgent<Name extends keyof typeof timeoutProblems>(
     if (outcome.status === 'succeeded') return { result: outcome.result as Commands[Name]['result'], problem: '' };
     return { result: null, problem: outcome.status === 'failed' ? outcome.cause : timeoutProblems[command] };
   } catch (error) {
-    return { result: null, problem: describeError(error) };
+    return {
+      result: null,
+      problem: describeError(error),
+      ...(error instanceof SilentRegion && { isRegionSilent: true }),
+    };
   }
 }
 

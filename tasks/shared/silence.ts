@@ -1,29 +1,50 @@
-/** Reads the facts about regions that do not answer. It needs only the table, and the other regions. */
+/** Reads what the table knows about the members that AWS and the agents do not show. */
 
+import type { LogEndRecord } from '#model/record/recoveryRecord.ts';
 import { quorum } from '#model/rules/membership.ts';
 import { regionOfZone } from '#model/rules/regions.ts';
-import { readGroup } from '../aws/group.ts';
-import { read, readActiveRegions, readLogEnd, readSettings } from '../aws/record.ts';
-import { listVoters, type MemberReport } from './decide/memberReports.ts';
-import {
-  chooseRemainder,
-  countSpareVoters,
-  listRepairable,
-  type MemberList,
-  maySilentBeQuorum,
-  mayUnseenBeFarQuorum,
-  roundToClusterSize,
-} from './decide/silence.ts';
-import type { Silence } from './decide/wayOut.ts';
+import { read, readGivenUpRegions, readLogEnd, readSettings } from '../aws/record.ts';
+import { listCurrentMembers, type RecordedMembers, type SeenInstance } from './decide/clusterPicture.ts';
+import type { MemberReport } from './decide/memberReports.ts';
+import { type MemberList, maySilentBeQuorum } from './decide/silence.ts';
 
-/** Returns those of the members that are in these regions. Each agent records its zone before its member is listed. */
+/** Each agent records its zone before its member is listed. */
+async function readZones(names: readonly string[]): Promise<Readonly<Record<string, string>>> {
+  const claims = await Promise.all(names.map((name) => read(`started#${name}`)));
+  return Object.fromEntries(names.flatMap((name, at) => (claims[at]?.zone ? [[name, claims[at].zone]] : [])));
+}
+
+/** Returns those of the members that are in these regions. */
 export async function selectMembersIn(
   regions: readonly string[],
   names: readonly string[],
 ): Promise<readonly string[]> {
   if (regions.length === 0) return [];
-  const claims = await Promise.all(names.map((name) => read(`started#${name}`)));
-  return names.filter((_, index) => regions.includes(regionOfZone(claims[index]?.zone ?? '') ?? ''));
+  const zones = await readZones(names);
+  return names.filter((name) => regions.includes(regionOfZone(zones[name] ?? '') ?? ''));
+}
+
+/** An agent records the end of its log repeatedly while it has no quorum. An older record belongs to an earlier loss. */
+const logEndValidMs = 60_000;
+
+export async function readRecentLogEnd(instanceId: string): Promise<LogEndRecord | null> {
+  const end = await readLogEnd(instanceId);
+  return end !== null && Date.now() - Date.parse(end.readAt) < logEndValidMs ? end : null;
+}
+
+/** Returns undefined if the instances show all members, so that a healthy cluster costs no request. */
+export async function readRecordedMembers(instances: readonly SeenInstance[]): Promise<RecordedMembers | undefined> {
+  const noting = listCurrentMembers(instances) ? [] : instances.filter(({ agent }) => !agent?.member?.members.length);
+  const lists = await Promise.all(
+    noting.map(async ({ instanceId }) => (await readRecentLogEnd(instanceId))?.voters ?? []),
+  );
+  const listed = instances.flatMap(({ agent }) => agent?.member?.members.map(({ name }) => name) ?? []);
+  const unplaced = [...new Set([...listed, ...lists.flat()])].filter(
+    (name) => name !== '' && !instances.some(({ instanceId, zone }) => instanceId === name && zone !== ''),
+  );
+  if (noting.length === 0 && unplaced.length === 0) return undefined;
+  const [zones, givenUpRegions] = await Promise.all([readZones(unplaced), readGivenUpRegions()]);
+  return { lists: lists.filter(({ length }) => length > 0), zones, givenUpRegions };
 }
 
 /**
@@ -46,24 +67,6 @@ export async function mayRegionsBeQuorum(
   return silent.reduce((sum, { members }) => sum + members, 0) >= quorum(settings.members);
 }
 
-/**
- * Returns whether no member is seen to serve, but the voters that did not answer could be a quorum.
- * @param silentRegions whose instances have no report
- * @param homeNames as in `mayUnseenBeFarQuorum`
- */
-export async function mayServeUnseen(
-  silentRegions: readonly string[],
-  reports: readonly MemberReport[],
-  homeNames: readonly string[],
-): Promise<boolean> {
-  if (reports.some(({ description }) => description?.answersReads)) return false;
-  const known = await readMemberLists(reports);
-  const lists = known.length > 0 ? known : [toMemberList(reports.map(({ instanceId }) => instanceId))];
-  const withoutAnswer = reports.filter(({ description }) => description === null).map(({ instanceId }) => instanceId);
-  const names = [...new Set(lists.flat().map(({ name }) => name))];
-  return mayUnseenBeFarQuorum(lists, [...withoutAnswer, ...(await selectMembersIn(silentRegions, names))], homeNames);
-}
-
 const toMemberList = (names: readonly string[] = []): MemberList => names.map((name) => ({ name }));
 
 /** Returns the recorded lists, and those that the instances know. None is empty. */
@@ -79,30 +82,4 @@ export async function readMemberLists(
 async function readMemberList({ instanceId, description }: MemberReport): Promise<MemberList> {
   const listed = description?.member?.members ?? [];
   return listed.length > 0 ? listed : toMemberList((await readLogEnd(instanceId))?.voters);
-}
-
-/**
- * Returns undefined if no region is silent.
- * @param reports of the instances in the other regions
- */
-export async function readSilence(
-  regions: readonly string[],
-  reports: readonly MemberReport[],
-): Promise<Silence | undefined> {
-  if (regions.length === 0) return undefined;
-  const voters = listVoters(reports);
-  const [, ...others] = await readActiveRegions();
-  // The plan of a region change counts the same way: a rotation can have launched an instance that is no voter yet.
-  const remaining = await Promise.all(others.filter((region) => !regions.includes(region)).map(readGroup));
-  return {
-    regions,
-    spareVoters: countSpareVoters(reports),
-    mayBeQuorum: await mayRegionsBeQuorum(regions, reports),
-    ...((await readMemberLists(reports)).length === 0 && { lacksVoters: true }),
-    repairable: listRepairable(reports),
-    ...chooseRemainder(
-      roundToClusterSize(voters.length),
-      remaining.map(({ region, desiredCapacity }) => ({ region, members: desiredCapacity })),
-    ),
-  };
 }

@@ -14,7 +14,8 @@ import { addStoringFailure, explain, withoutLockAdvice } from './decide/explanat
 import { isOfMaintenance, summarizeFailedStep, summarizeHalt } from './decide/haltSummary.ts';
 import { buildLock } from './decide/lock.ts';
 import { listDeparted } from './decide/strength.ts';
-import { explainSilence, readInTime, readWaysOut } from './haltFacts.ts';
+import { explainSilence, readWaysOut } from './haltFacts.ts';
+import { readInTime } from './inTime.ts';
 import { lockFactsOf } from './lockHolder.ts';
 
 const attempts = 3;

@@ -10,7 +10,7 @@ import { handler as restoreWholeGroup } from '../rotation/restoreGroup.ts';
 import { isLossReported } from '../shared/afterLoss.ts';
 import { stayingIds } from '../shared/decide/group.ts';
 import { healthProblems, listVoters } from '../shared/decide/memberReports.ts';
-import { readInTime } from '../shared/haltFacts.ts';
+import { readInTime } from '../shared/inTime.ts';
 import { amendLock, renewLease } from '../shared/lease.ts';
 import { unlessVoterIsNeeded } from '../shared/neededVoters.ts';
 import { readOwnRecord } from '../shared/operationRecord.ts';

@@ -4,6 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals';
+import { findWaysOut } from '../../infra/cli/status/halt.ts';
 import { problemsOf } from '../../infra/cli/status/problems.ts';
 import { judgeSurvival, warnOfLayout } from '../../infra/cli/status/survival.ts';
 import { statusText } from '../../infra/cli/status/text.ts';
@@ -219,7 +220,8 @@ testInAll('dead host that stays in shutting-down: all members', async () => {
   // No disk is left, and the archive can lack this much.
   client.mayLose(5_000);
   await hangInShutdown(ids, 120_000);
-  expect(await readStatusText()).toMatch(/^.*RecoverCluster/);
+  expect(await readStatusText()).toMatch(/^.*EC2 is terminating/);
+  expect(findWaysOut(await readStatusHere(cluster))).toMatchObject([{ machine: 'RecoverCluster' }]);
   await sleep(120_000);
   await recovered(cluster);
   await expectFullStrength();

@@ -10,10 +10,6 @@ export const parentAdvice = '. A redrive of this step changes nothing: continue 
 /** The cause of a halt begins with a summary. This follows it, and then the text that earlier releases had alone. */
 export const detailsMark = ' Details: ';
 
-/** Ends the error of a call to a silent region. The cause of an execution has the state of the cluster instead. */
-export const silenceAdvice =
-  '. Wait for the region, or give it up: status says how, and what the cluster still tolerates';
-
 /** How a state machine handles a fault: retry, or stop and report. */
 export type Disposition = 'retry' | 'halt';
 

@@ -85,8 +85,11 @@ export interface Assessment {
   readonly serves: Answer;
   /** Those of any list. */
   readonly voters: readonly JudgedMember[];
-  /** Returns how many working voters can fail, whichever they are. Negative if they are not quorate. */
-  countMargin(): number;
+  /**
+   * Returns how many working voters can fail, whichever they are. Negative if they are not quorate.
+   * @param isLost selects voters that have failed before
+   */
+  countMargin(isLost?: Selection): number;
   /** Returns whether the cluster is quorate without these members. */
   survives(isLost: Selection): Answer;
   /**
@@ -137,11 +140,12 @@ export function assess(picture: ClusterPicture): Assessment {
   return {
     serves,
     voters: voterLists.flat().filter(({ id }, at, all) => all.findIndex((one) => one.id === id) === at),
-    countMargin() {
-      const margins = voterLists.map((voters) => countMargin(voters.filter(isWorking), voters.length, mayConnect));
+    countMargin(isLost) {
+      const isLeft: Selection = (voter) => isWorking(voter) && !isLost?.(voter);
+      const margins = voterLists.map((voters) => countMargin(voters.filter(isLeft), voters.length, mayConnect));
       const least = margins.length === 0 ? -1 : Math.min(...margins);
       // A linearizable read needs a quorum, so the observer is wrong if it sees none.
-      return isServed ? Math.max(least, 0) : least;
+      return isServed && isLost === undefined ? Math.max(least, 0) : least;
     },
     survives(isLost) {
       const isQuorateWith = (isCounted: Selection) => (voters: Voters) =>
@@ -249,9 +253,9 @@ function findObstacle(staying: Voters, listed: number, areConnected: AreConnecte
 /** Links do not count here: those among unseen voters are unknown, and a broken one can be repaired without a loss. */
 function judgeRecovery(voterLists: readonly Voters[], possibleLists: readonly Voters[]): RecoveryVerdict {
   const isFar: Selection = (member) => member.isBeyondReach === true && isUnseen(member);
-  const mayContinue = (voters: Voters): boolean => voters.some(isFar) && hasMajority(mayHaveLeader)(voters);
+  const mayContinue = (voters: Voters): boolean => voters.some(isFar) && hasMajority(isUnseen)(voters);
   if ([...voterLists, ...possibleLists].some(mayContinue)) return 'unsafe';
-  if (voterLists.length === 0) return 'unknown';
+  if (voterLists.flat().length === 0) return 'unknown';
   if (!voterLists.some(hasMajority(({ state }) => state !== 'lost'))) return 'required';
   if (voterLists.some(hasMajority(isRunning))) return 'needless';
   const hasWitness = voterLists.flat().some(isIn('failing', 'leaderless'));

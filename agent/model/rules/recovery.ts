@@ -7,7 +7,7 @@ import type { LogEnd } from '../record/logEnd.ts';
 import type { LockRecord } from '../record/record.ts';
 import type { RecoveringRecord } from '../record/recoveryRecord.ts';
 import type { Problem } from '../reports/problems.ts';
-import { quorum } from './membership.ts';
+import { assess } from './assessment.ts';
 
 export interface OtherMember {
   /** Instance id, or the name of a member that is not an instance of the cluster. */
@@ -36,10 +36,15 @@ export function findPermanentQuorumLoss(
   const isLost =
     listed === null
       ? lost.length > 0 && lost.length === others.length && silentRegions.length === 0
-      : listed.length - lost.length < quorum(listed.length);
+      : isRecoveryRequired(listed, lost);
   if (!isLost) return null;
-  const text = `the quorum is permanently lost: ${lost.sort().join(', ')} are terminated. Start the state machine RecoverCluster, first with {"dryRun": true}`;
+  const text = `the quorum is permanently lost: ${lost.sort().join(', ')} are terminated`;
   return { text, heading: 'quorum-permanently-lost' };
+}
+
+function isRecoveryRequired(listed: readonly string[], lost: readonly string[]): boolean {
+  const members = lost.map((id) => ({ id, state: 'lost' as const }));
+  return assess({ members, lists: [listed.map((id) => ({ id }))] }).judgeRecovery() === 'required';
 }
 
 /** Compares logs as raft does in an election. */

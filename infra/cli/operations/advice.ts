@@ -38,7 +38,7 @@ export function inCommandWords(message: string, name: OperationName | null, type
 }
 
 export function formatCommand({ kind, machine, input }: WayOut, typed: Typed, haltedInput?: Input): string {
-  if (machine === null) return typed('unlock');
+  if (machine === null) return typed(kind === 'wait' ? 'status' : 'unlock');
   const command = commandOf(machine, null);
   if (kind === 'resume' && canRepeatInput(operations[command]) && isDeepStrictEqual(input, haltedInput))
     return typed(command, '--resume');

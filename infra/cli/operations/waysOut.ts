@@ -1,5 +1,6 @@
 /** The commands that end a halted execution. */
 
+import { isUnlock } from '../../../tasks/shared/decide/wayOut.ts';
 import { wrapped } from '../shared/form.ts';
 import type { Outputs } from '../shared/outputs.ts';
 import type { StatusFacts } from '../status/facts.ts';
@@ -29,7 +30,7 @@ export async function readWayLines(
 /** Returns a reason for each way out, and below it a line with only its command. */
 export function listWayLines(facts: StatusFacts, typed: Typed, withUnlock = true): readonly string[] {
   return findWaysOut(facts)
-    .filter(({ machine }) => withUnlock || machine !== null)
+    .filter((way) => withUnlock || !isUnlock(way))
     .flatMap((way) => [
       ...wrapped(
         '  ',

@@ -1,26 +1,27 @@
 /** Combines the problems that the agents report, for `etcd-appliance status` and the page. Pure. */
 import { listFailedTestProblems, type RestoreTestItem } from '#model/data/backups.ts';
 import type { Problem } from '#model/reports/problems.ts';
+import { mayAdviseRecovery, type RecoveryVerdict } from '#model/rules/assessment.ts';
 import { findLockOut } from '#model/rules/lockedOut.ts';
 import type { Description } from '../../../agent/protocol.ts';
+import { assessCluster, toSeenCluster } from '../../../tasks/shared/decide/clusterPicture.ts';
 import { withoutConsequences } from './causes.ts';
 import { ofLargeLogs } from './largeLog.ts';
 
 /** Returns the problems that the agents report, in the order of urgency. */
 export function problemsOfAgents(descriptions: readonly Description[]): readonly Problem[] {
-  return withoutConsequences(reportedBy(descriptions), []);
+  const reports = descriptions.map((description) => ({ instanceId: description.instanceId, description, problem: '' }));
+  return withoutConsequences(reportedBy(descriptions, assessCluster(toSeenCluster(reports)).judgeRecovery()), []);
 }
 
-/**
- * Returns each reported problem once.
- * @param mayHaveQuorum whether other regions can serve. An agent that is cut off from them has an outdated member list
- */
-export function reportedBy(descriptions: readonly Description[], mayHaveQuorum = false): readonly Problem[] {
+/** Returns each reported problem once. */
+export function reportedBy(descriptions: readonly Description[], recovery: RecoveryVerdict): readonly Problem[] {
+  // An agent that is cut off from the others has an outdated member list.
   const reported = once(
     descriptions.flatMap(({ instanceId, problems }) => problems.map((problem) => ({ instanceId, ...problem }))),
-  ).filter(({ heading }) => !mayHaveQuorum || heading !== 'quorum-permanently-lost');
+  ).filter(({ heading }) => heading !== 'quorum-permanently-lost' || mayAdviseRecovery(recovery));
   const rejected = findLockOut(descriptions);
-  return [...(rejected === null ? [] : [rejected]), ...ofLargeLogs(descriptions, mayHaveQuorum), ...reported];
+  return [...(rejected === null ? [] : [rejected]), ...ofLargeLogs(descriptions, recovery), ...reported];
 }
 
 /**

@@ -1,6 +1,7 @@
 /** Recognizes a cluster that has lost all members. No agent reports that, since none of them is a member. Pure. */
 import type { Problem } from '#model/reports/problems.ts';
-import { type InstanceFacts, isUnread, type StatusFacts } from './facts.ts';
+import { waitsToJoin } from '../../../tasks/shared/decide/clusterPicture.ts';
+import { isUnread, type StatusFacts } from './facts.ts';
 
 /** Returns no problem if any instance may still have a member: an agent or a region that does not answer proves nothing. */
 export function ofAllLost(facts: StatusFacts): Problem[] {
@@ -10,10 +11,6 @@ export function ofAllLost(facts: StatusFacts): Problem[] {
   const remaining = group.instances.filter(({ isTerminated }) => !isTerminated);
   if (remaining.length === 0 || !remaining.every(({ agent }) => waitsToJoin(agent))) return [];
   const waiting = remaining.map(({ instanceId }) => instanceId).join(', ');
-  const text = `all members are lost: the group has only instances without data (${waiting}), and they wait for you. Start the state machine RecoverCluster, first with {"dryRun": true}`;
+  const text = `all members are lost: the group has only instances without data (${waiting}), and they wait for you`;
   return [{ text, heading: 'all-members-lost' }];
-}
-
-export function waitsToJoin(agent: InstanceFacts['agent']): boolean {
-  return (agent?.phase === 'joining' || agent?.phase === 'awaitingJoin') && agent.etcd.pid === null;
 }

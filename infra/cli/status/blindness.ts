@@ -1,26 +1,18 @@
 /** Tells a cluster that does not serve from one that its agents cannot observe. Pure. */
 import type { Problem } from '#model/reports/problems.ts';
-import { quorum } from '#model/rules/membership.ts';
+import type { Assessment } from '#model/rules/assessment.ts';
 import type { Description } from '../../../agent/protocol.ts';
-import { lacksLeader } from '../../../tasks/shared/decide/lostQuorum.ts';
+import { isBlind, lacksLeader } from '../../../tasks/shared/decide/clusterPicture.ts';
 import type { GroupFacts } from './facts.ts';
-
-/** Returns whether etcd runs, but its agent knows neither its leader nor that it has none. */
-export function isBlind(agent: Description): boolean {
-  if (lacksLeader(agent)) return false;
-  const { etcd, member, phase, seesNoLeader } = agent;
-  return etcd.pid !== null && phase !== 'crashLooping' && seesNoLeader === false && member?.leaderId == null;
-}
 
 /**
  * Returns the problems of a cluster in which no agent sees a leader, if it may serve all the same; none if a
  * member is known to have no leader, or so many members are down that there is no quorum.
  */
-export function ofBlindAgents({ instances, desired }: GroupFacts): Problem[] {
+export function ofBlindAgents({ instances }: GroupFacts, { serves }: Assessment): Problem[] {
   if (instances.some(({ agent }) => agent !== null && lacksLeader(agent))) return [];
   const blind = instances.flatMap(({ agent }) => (agent !== null && isBlind(agent) ? [agent] : []));
-  const unreached = instances.filter(({ agent }) => agent === null);
-  if (blind.length === 0 || blind.length + unreached.length < quorum(desired)) return [];
+  if (blind.length === 0 || serves === 'no') return [];
   const names = blind.map(({ instanceId }) => instanceId).join(', ');
   const text = `etcd runs on ${names}, but does not answer the agents there: it is not known whether the cluster serves its clients. Check it with etcdctl endpoint health`;
   return [{ text, heading: 'etcd-not-observed' }, notArchived('no agent sees a leader')];

@@ -1,22 +1,22 @@
 /** Advises the return from a patch release on which members crash. Unlike a recovery, it keeps every write. Pure. */
 
 import type { Problem } from '#model/reports/problems.ts';
-import { listWaysOfSilence } from '../../../tasks/shared/decide/silence.ts';
+import { assessCluster } from '../../../tasks/shared/decide/clusterPicture.ts';
+import { buildWaitForRegions, listRecoveryWithout } from '../../../tasks/shared/decide/silence.ts';
 import { formatWays, type WayOut } from '../../../tasks/shared/decide/wayOut.ts';
 import { buildReturn, type CrashingPatch, findSuspectedPatch } from '../../../tasks/upgrade/decide/revival.ts';
 import type { StatusFacts } from './facts.ts';
 import { listReports } from './reports.ts';
-
-const isServing = ({ group }: StatusFacts): boolean => group.instances.some(({ agent }) => agent?.answersReads);
 
 export function findPatchInStatus(facts: StatusFacts): CrashingPatch | null {
   return findSuspectedPatch(facts.upgrade, listReports(facts), facts.group.desired, Date.parse(facts.at));
 }
 
 /** An upgrade needs every region. A recovery can give one up, and starts with the old release too. */
-function listWaysBack(patch: CrashingPatch, { silence }: StatusFacts): readonly WayOut[] {
+function listWaysBack(patch: CrashingPatch, facts: StatusFacts): readonly WayOut[] {
+  const { silence } = facts;
   if (silence === undefined) return [buildReturn(patch)];
-  return listWaysOfSilence({ ...silence, repairable: [] }).filter(({ kind }) => kind === 'recover');
+  return [buildWaitForRegions(silence.regions), ...listRecoveryWithout(facts, silence)];
 }
 
 /** Returns the way back if the lock is free. During a halt, `listWaysOut` has it. */
@@ -25,7 +25,7 @@ export function findReturnWays(facts: StatusFacts): readonly WayOut[] {
   return patch === null || facts.lock?.holder !== undefined ? [] : listWaysBack(patch, facts);
 }
 
-/** Puts the way back before all other problems, some of which advise a recovery. */
+/** Puts the way back before all other problems. */
 export function withWayBack(problems: readonly Problem[], facts: StatusFacts): readonly Problem[] {
   const { lock, holderEnded, upgrade } = facts;
   const patch = findPatchInStatus(facts);
@@ -34,12 +34,14 @@ export function withWayBack(problems: readonly Problem[], facts: StatusFacts): r
   if (halt !== undefined) return [halt, ...problems.filter((problem) => problem !== halt)];
   const isReturning = lock?.purpose === 'RollingUpgrade' && !holderEnded && upgrade?.to === patch.from;
   // While the cluster serves, a running operation has the time to end in order.
-  if (isReturning || (lock?.holder !== undefined && !holderEnded && isServing(facts))) return problems;
+  if (isReturning || (lock?.holder !== undefined && !holderEnded && assessCluster(facts).serves === 'yes'))
+    return problems;
   const ways = listWaysBack(patch, facts);
   const sentences = [
     `etcd ${patch.to}, which an upgrade has installed, exits repeatedly on ${patch.members.join(', ')}`,
     ...(facts.silence ? [`An upgrade can return to etcd ${patch.from} only once all regions answer`] : []),
-    ...(ways.length > 0 ? [...adviseOnLock(facts), formatWays(ways)] : []),
+    ...(ways.some(({ machine }) => machine !== null) ? adviseOnLock(facts) : []),
+    formatWays(ways),
   ];
   return [{ text: sentences.join('. '), heading: 'member-crash-looping' }, ...problems];
 }

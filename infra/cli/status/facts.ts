@@ -15,6 +15,7 @@ import type { TakenBack } from '#model/security/transport.ts';
 import type { Description } from '../../../agent/protocol.ts';
 import type { Layout } from '../../../tasks/regions/tasks.ts';
 import type { AlarmStates } from '../../../tasks/shared/decide/alarmStates.ts';
+import type { RecordedMembers, SilentPlace } from '../../../tasks/shared/decide/clusterPicture.ts';
 import type { ListedRegion } from '../../../tasks/shared/decide/regionStacks.ts';
 import type { HaltedOperation, Silence } from '../../../tasks/shared/decide/wayOut.ts';
 import type { ClusterAlarm } from '../shared/clusterAlarm.ts';
@@ -40,16 +41,13 @@ export interface StatusFacts {
    * `unknown` if the settings of a cluster in several regions could not be read.
    */
   readonly regions?: readonly { readonly region: string; readonly members: number }[] | 'unknown';
-  /** Regions whose Auto Scaling does not answer. The desired capacity there is unknown. */
-  readonly silent: readonly {
-    readonly region: string;
-    readonly reason: string;
-    /** Absent for the home region, and for a refusal or a missing group. */
-    readonly isUnreachable?: true;
-    /** Its Auto Scaling answers, but neither EC2 nor any agent does. */
-    readonly isWithoutEc2?: true;
-  }[];
-  /** The cluster without the unreachable regions. Absent if there are none, or DynamoDB does not answer. */
+  /** Regions that do not answer. Without their Auto Scaling, the desired capacity there is unknown. */
+  readonly silent: readonly (SilentPlace & { readonly reason: string })[];
+  /** The regions whose EC2 could not be read. Absent: none. */
+  readonly withoutEc2?: readonly string[];
+  /** Absent if the instances show all members, or DynamoDB does not answer. */
+  readonly recorded?: RecordedMembers | undefined;
+  /** The unreachable far regions. Absent if there are none, or DynamoDB does not answer. */
   readonly silence?: Silence | undefined;
   /** The regions in the settings that were given up, and their members that are still listed. Absent: none. */
   readonly givenUp?: readonly {
@@ -199,6 +197,8 @@ export interface InstanceFacts {
   readonly agent: Description | null;
   /** Why the agent could not be reached. */
   readonly unreachable: string | null;
+  /** Set if Systems Manager of its region did not answer. */
+  readonly isRegionSilent?: true;
 }
 
 export interface DnsStatus {

@@ -14,11 +14,10 @@ import { listWaysOut } from '../../../tasks/shared/decide/waysOut.ts';
 import { findDirection } from '../../../tasks/upgrade/decide/direction.ts';
 import { findPatchInStatus, findReturnWays } from './crashingPatch.ts';
 import type { StatusFacts } from './facts.ts';
-import { listWaysOfRegions } from './lostRegions.ts';
 import { describeLossUnderClosedLock } from './lostUnderLock.ts';
 import { findWayToOneRelease } from './mixedReleases.ts';
 import { listReports } from './reports.ts';
-import { mayServeUnseen } from './unseenVoters.ts';
+import { listWaysWithoutHalt } from './waysWithoutHalt.ts';
 
 interface Halt {
   /** Its text has the ways out, in the words of the console. */
@@ -100,7 +99,7 @@ export function findWaysOut(facts: StatusFacts): readonly WayOut[] {
 
 function listOtherWays(facts: StatusFacts): readonly WayOut[] {
   const { lock, holderEnded, upgrade, regionChange, upgradeAlarms, adoption, trustedGenerations, halted } = facts;
-  if (lock?.holder === undefined || !holderEnded) return [...listWaysOfRegions(facts), ...findWayToOneRelease(facts)];
+  if (lock?.holder === undefined || !holderEnded) return [...listWaysWithoutHalt(facts), ...findWayToOneRelease(facts)];
   const reports = listReports(facts);
   const firing = upgradeAlarms?.firing ?? [];
   return listWaysOut({
@@ -110,7 +109,7 @@ function listOtherWays(facts: StatusFacts): readonly WayOut[] {
     reports,
     returnsTo: findPatchInStatus(facts)?.from,
     silence: facts.silence,
-    mayServeUnseen: mayServeUnseen(facts),
+    seen: facts,
     firing,
     hasUnreadAlarms: upgradeAlarms?.unknown != null,
     adoption,

@@ -4,14 +4,17 @@
  */
 
 import type { Problem } from '#model/reports/problems.ts';
+import type { Assessment } from '#model/rules/assessment.ts';
 import { deadHostAfterMs, isKept } from '#model/rules/deadHosts.ts';
-import { quorum } from '#model/rules/membership.ts';
 import { regionOfZone } from '#model/rules/regions.ts';
-import type { Description } from '../../../agent/protocol.ts';
+import {
+  isStopped,
+  lacksLeader,
+  listCurrentMembers,
+  waitsToJoin,
+} from '../../../tasks/shared/decide/clusterPicture.ts';
 import { isHeld } from '../../../tasks/shared/decide/group.ts';
-import { lacksLeader } from '../../../tasks/shared/decide/lostQuorum.ts';
 import { parseTransitionTime } from '../../../tasks/shared/decide/transitionTime.ts';
-import { waitsToJoin } from './allLost.ts';
 import type { GroupFacts, InstanceFacts, StatusFacts, Warning } from './facts.ts';
 
 export type HostFacts = Pick<StatusFacts, 'at' | 'group'>;
@@ -25,10 +28,6 @@ export function parseEc2State(state: string, reason = ''): Pick<InstanceFacts, '
   return { state, ...(isStopped({ state }) && stoppedAt !== null && { stoppedAt }) };
 }
 
-export function isStopped({ state }: Pick<InstanceFacts, 'state'>): boolean {
-  return state === 'stopping' || state === 'stopped';
-}
-
 export function isOutsideGroup({ lifecycleState }: Pick<InstanceFacts, 'lifecycleState'>): boolean {
   return /Standby|Detach/.test(lifecycleState);
 }
@@ -37,14 +36,6 @@ const isTerminating = ({ lifecycleState }: InstanceFacts): boolean => lifecycleS
 const isShuttingDown = ({ state }: InstanceFacts): boolean => state === 'shutting-down';
 const isSilentInHook = (instance: InstanceFacts): boolean =>
   instance.agent === null && isHeld(instance) && instance.state === 'running';
-
-/** Returns the member list of the quorum; null if no agent has shown that there is one. */
-export function listCurrentMembers(
-  instances: readonly Pick<InstanceFacts, 'agent'>[],
-): NonNullable<Description['member']>['members'] | null {
-  const serving = instances.flatMap(({ agent }) => (agent?.answersReads && agent.member ? agent.member : []));
-  return (serving.find(({ isLeader }) => isLeader) ?? serving[0])?.members ?? null;
-}
 
 /** Without a quorum, every instance that does not answer may have a member. */
 function selectMembers(instances: Instances): Instances {
@@ -60,18 +51,12 @@ export function withoutStrays(instances: Instances): Instances {
   return instances.filter((one) => one.lifecycleState !== 'Detached' || members.includes(one));
 }
 
-/**
- * Returns the most urgent problem first.
- * @param mayHaveQuorum whether voters that did not answer can be a quorum
- */
-export function findHostProblems(facts: HostFacts, mayHaveQuorum = false): readonly Problem[] {
-  const { group } = facts;
+/** Returns the most urgent problem first. */
+export function findHostProblems({ group }: HostFacts, assessment: Assessment): readonly Problem[] {
   const members = selectMembers(group.instances);
   const down =
     listCurrentMembers(group.instances) === null
-      ? describeNeeded(members, facts, mayHaveQuorum).map(
-          (text): Problem => ({ text, heading: 'quorum-needs-instances' }),
-        )
+      ? describeNeeded(members, assessment).map((text): Problem => ({ text, heading: 'quorum-needs-instances' }))
       : members
           .flatMap((one) => describeDown(one, group) ?? [])
           .map((text): Problem => ({ text, heading: 'instance-down' }));
@@ -79,21 +64,18 @@ export function findHostProblems(facts: HostFacts, mayHaveQuorum = false): reado
 }
 
 /** Describes the instances that are down while no member is known to serve. */
-function describeNeeded(members: Instances, facts: HostFacts, mayHaveQuorum: boolean): readonly string[] {
-  const { desired } = facts.group;
+function describeNeeded(members: Instances, { couldBeQuorum, judgeRecovery }: Assessment): readonly string[] {
   const stopped = members.filter(isStopped);
   const silent = members.filter(isSilentInHook);
   const lost = members.filter(isShuttingDown);
   const texts = stopped.length === 0 ? [] : [describeStopped(stopped, 'no member is known to serve')];
   // Otherwise Systems Manager may have failed during an ordinary replacement.
   const lacksQuorum =
-    desired - stopped.length - silent.length - lost.length < quorum(desired) ||
+    !couldBeQuorum(({ id }) => [...stopped, ...silent, ...lost].every(({ instanceId }) => instanceId !== id)) ||
     members.some(({ agent }) => agent !== null && lacksLeader(agent));
   if (silent.length > 0 && (lacksQuorum || silent.some(isKept))) texts.push(describeSilent(silent));
-  if (!mayHaveQuorum && desired > 0 && desired - lost.length < quorum(desired))
-    texts.push(
-      `EC2 is terminating ${joinIds(lost)}, which cannot be undone. Once they are terminated, start the state machine RecoverCluster, first with {"dryRun": true}`,
-    );
+  if (lost.length > 0 && judgeRecovery() === 'required')
+    texts.push(`EC2 is terminating ${joinIds(lost)}, which cannot be undone. Wait until they are terminated`);
   return texts;
 }
 

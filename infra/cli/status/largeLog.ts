@@ -1,7 +1,7 @@
 /** Reports a log of etcd that nears or exceeds the memory of the instances (#model/process/logBound.ts). Pure. */
 import { formatMebibytes, mebibyte } from '#model/data/volumeSpace.ts';
 import type { Problem } from '#model/reports/problems.ts';
-import { quorum } from '#model/rules/membership.ts';
+import type { RecoveryVerdict } from '#model/rules/assessment.ts';
 import type { Description } from '../../../agent/protocol.ts';
 import type { StatusFacts, Warning } from './facts.ts';
 
@@ -22,18 +22,14 @@ function cannotLoadLog({ log, recentCrashes, member, phase, answersReads }: Desc
   return log.toLoadBytes >= Math.max(leastLogBytes, (crash.residentBytes ?? log.memoryBytes) / memoryPerLogByte);
 }
 
-/** @param mayHaveQuorum whether the cluster can serve with voters that did not answer */
-export function ofLargeLogs(descriptions: readonly Description[], mayHaveQuorum = false): readonly Problem[] {
+export function ofLargeLogs(descriptions: readonly Description[], recovery: RecoveryVerdict): readonly Problem[] {
   const members = descriptions.filter(({ holdsData }) => holdsData);
   const crashing = members.filter(cannotLoadLog);
   if (crashing.length === 0) return [];
   const size = formatMebibytes(Math.max(...crashing.map(({ log }) => log?.toLoadBytes ?? 0)));
   const ids = crashing.map(({ instanceId }) => instanceId).join(', ');
   const bound = crashing.every(({ log }) => log?.isBounded) ? '' : 'set "boundLog": true and deploy, ';
-  const hasQuorum = mayHaveQuorum || members.length - crashing.length >= quorum(members.length);
-  const wayOut = hasQuorum
-    ? 'then terminate one such instance at a time'
-    : 'then run npx etcd-appliance recover, which keeps all writes and loads only the last ones';
+  const wayOut = recovery === 'needless' ? 'then terminate one such instance at a time' : 'and terminate no instance';
   const text = `etcd runs out of memory on ${ids}, because each start loads ${size} of its log. The data is not damaged. Stop the client that writes large values, ${bound}${wayOut}`;
   return [{ text, heading: 'log-too-large' }];
 }

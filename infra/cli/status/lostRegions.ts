@@ -8,30 +8,34 @@ import {
   sumMembers,
   whyLayoutIsRefused,
 } from '../../../tasks/regions/decide/regionLayout.ts';
+import { assessCluster } from '../../../tasks/shared/decide/clusterPicture.ts';
 import {
   buildGivingUp,
   chooseRemainder,
-  countSpareVoters,
   describeSilence,
   listWaysOfSilence,
 } from '../../../tasks/shared/decide/silence.ts';
 import { formatWays, type WayOut } from '../../../tasks/shared/decide/wayOut.ts';
 import { countText } from '../shared/text.ts';
 import type { StatusFacts, Warning } from './facts.ts';
-import { listReports } from './reports.ts';
 
 type GivenUpRegion = NonNullable<StatusFacts['givenUp']>[number];
 
 const heading = 'region-not-answering';
+const subjects = { EC2: 'instances', 'Systems Manager': 'agents' } as const;
 
 export function findRegionProblems(facts: StatusFacts): readonly Problem[] {
   const { silent, silence } = facts;
-  const ofSilent = silent.map(({ region, reason, isWithoutEc2 }) => [
-    `${region} does not answer for its ${isWithoutEc2 ? 'instances' : 'Auto Scaling group'}: ${reason}`,
-    ...(silence?.regions[0] === region
-      ? [describeSilence(silence), ...adviseOnWays(facts, listWaysOfSilence(silence))]
-      : describeSilentHome(facts, region)),
-  ]);
+  const ofSilent = silent.map(({ region, reason, isRefused, service }) =>
+    isRefused
+      ? [`the Auto Scaling group in ${region} cannot be read: ${reason}`]
+      : [
+          `${region} does not answer for its ${service ? subjects[service] : 'Auto Scaling group'}: ${reason}`,
+          ...(silence?.regions[0] === region
+            ? [describeSilence(facts, silence.regions), ...adviseOnWays(facts, listWaysOfSilence(facts, silence))]
+            : describeSilentHome(facts, region)),
+        ],
+  );
   const ofGivenUp = listIncomplete(facts).map((one) => [
     one.members.length > 0
       ? `${one.region} was given up, but still has members: ${one.members.join(', ')}`
@@ -44,32 +48,30 @@ export function findRegionProblems(facts: StatusFacts): readonly Problem[] {
 /** Returns nothing for any other region, and for a cluster in one region. */
 function describeSilentHome(facts: StatusFacts, region: string): readonly string[] {
   if (facts.regions === 'unknown' || facts.regions?.[0]?.region !== region) return [];
-  const spareVoters = countSpareVoters(listReports(facts));
+  const { serves, countMargin } = assessCluster(facts);
   const state =
-    spareVoters === null
-      ? 'No member that answers reports a quorum'
-      : `The cluster serves, and the members that answer tolerate ${countText(Math.max(spareVoters, 0), 'further failure')}`;
+    serves === 'yes'
+      ? `The cluster serves, and tolerates ${countText(countMargin(), 'further failure')}`
+      : 'No member that answers reports a quorum';
   return [state, 'Wait for the region: the home region cannot be given up'];
 }
 
 /** The problem of a halt has its own ways out. */
 function adviseOnWays({ lock, holderEnded }: StatusFacts, ways: readonly WayOut[]): readonly string[] {
-  if (ways.length === 0) return [];
   if (lock?.holder === undefined) return [formatWays(ways)];
-  return [
-    `To give it up, first ${holderEnded ? `end the halted ${lock.purpose}` : `stop the execution ${lock.holder}`}`,
-  ];
+  const ending = holderEnded ? `end the halted ${lock.purpose}` : `stop the execution ${lock.holder}`;
+  return ['Wait for the region', ...(ways.some(({ isFinal }) => isFinal) ? [`To give it up, first ${ending}`] : [])];
 }
 
-/** Returns the ways out that need a free lock. */
-export function listWaysOfRegions(facts: StatusFacts): readonly WayOut[] {
-  if (facts.lock?.holder !== undefined) return [];
-  return facts.silence ? listWaysOfSilence(facts.silence) : listIncomplete(facts).map((one) => buildCompletion(one));
+/** Returns the ways that complete what an operator has begun by giving up a region. */
+export function listCompletions(facts: StatusFacts): readonly WayOut[] {
+  return listIncomplete(facts).map(buildCompletion);
 }
 
 /** A recovery or an abandoned change leaves the groups as they are, and agents of earlier releases can join again. */
-function listIncomplete({ givenUp = [], lock, group }: StatusFacts): readonly GivenUpRegion[] {
-  if (lock?.holder !== undefined || !group.instances.some(({ agent }) => agent?.answersReads)) return [];
+function listIncomplete(facts: StatusFacts): readonly GivenUpRegion[] {
+  const { givenUp = [], lock } = facts;
+  if (lock?.holder !== undefined || assessCluster(facts).serves !== 'yes') return [];
   return givenUp.filter(({ members, layout }) => {
     const counts = listCounts(layout);
     return members.length > 0 || isEvenInOneRegion(counts) || whyLayoutIsRefused(counts) !== null;

@@ -1,10 +1,8 @@
 /** Says what happens to a member that was lost while an operation holds the lock. Pure. */
 
 import type { Heading } from '#model/reports/headings.ts';
-import type { Problem } from '#model/reports/problems.ts';
 import { regionOfZone } from '#model/rules/regions.ts';
 import { replacesLostMembers } from '../../../tasks/shared/decide/haltSummary.ts';
-import { adviseToStop } from '../../../tasks/shared/decide/lock.ts';
 import { describeLost, mayPlanAgain } from '../../../tasks/shared/decide/strength.ts';
 import { isSuccessorState } from '../../../workflows/states/stateNames.ts';
 import type { StatusFacts, Warning } from './facts.ts';
@@ -70,10 +68,3 @@ export const quorumHeadings: readonly Heading[] = [
   'all-members-lost',
   'no-leader',
 ];
-
-/** Adds the execution that would refuse a recovery to the first problem that can need one. */
-export function withAdviceToStop(problems: readonly Problem[], { lock, holderEnded }: StatusFacts): readonly Problem[] {
-  const advice = lock === null || holderEnded ? null : adviseToStop(lock);
-  const first = problems.find(({ heading }) => quorumHeadings.includes(heading));
-  return problems.map((one) => (one === first && advice !== null ? { ...one, text: `${one.text}. ${advice}` } : one));
-}

@@ -1,10 +1,10 @@
 /** The table of the members on a terminal: every voter, wherever it is, and the instances that do not vote. */
 import { regionOfZone } from '#model/rules/regions.ts';
+import { isStopped } from '../../../tasks/shared/decide/clusterPicture.ts';
 import { paint, type Style } from '../shared/colour.ts';
 import { shortName } from '../shared/memberNames.ts';
 import { table } from '../shared/text.ts';
 import type { InstanceFacts } from './facts.ts';
-import { isStopped } from './hosts.ts';
 import { unknownState } from './problems.ts';
 import type { Voter } from './service.ts';
 import { cellsOf } from './text.ts';

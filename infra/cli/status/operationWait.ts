@@ -3,9 +3,9 @@
 import type { LockRecord, MembershipTurn } from '#model/record/record.ts';
 import { describeDiagnosis, isTelling } from '#model/reports/diagnosisText.ts';
 import { type Description, stepRemedy } from '../../../agent/protocol.ts';
+import { listCurrentMembers } from '../../../tasks/shared/decide/clusterPicture.ts';
 import { replacesLostMembers } from '../../../tasks/shared/decide/haltSummary.ts';
 import type { InstanceFacts, OperationWait } from './facts.ts';
-import { listCurrentMembers } from './hosts.ts';
 
 type Instance = Pick<InstanceFacts, 'instanceId' | 'lifecycleState' | 'agent'>;
 

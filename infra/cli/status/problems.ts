@@ -5,13 +5,13 @@ import type { Heading } from '#model/reports/headings.ts';
 import { phaseText, verdictText } from '#model/reports/phase.ts';
 import type { Problem } from '#model/reports/problems.ts';
 import { listHealthReasons } from '#model/reports/reasons.ts';
-import { quorum } from '#model/rules/membership.ts';
+import type { Assessment } from '#model/rules/assessment.ts';
 import type { Description } from '../../../agent/protocol.ts';
+import { assessCluster, waitsToJoin } from '../../../tasks/shared/decide/clusterPicture.ts';
 import { describeLost } from '../../../tasks/shared/decide/strength.ts';
 import { awaitsAdoption, ofAdoption } from './adoption.ts';
 import { type Found, once, reportedBy, withRestoreTest } from './agentProblems.ts';
-import { ofAllLost, waitsToJoin } from './allLost.ts';
-import { isBlind, ofBlindAgents, ofBlindLeader } from './blindness.ts';
+import { ofBlindLeader } from './blindness.ts';
 import {
   allCertificatesEnded,
   atWork,
@@ -31,10 +31,10 @@ import { describeHalt } from './halt.ts';
 import { findHostProblems, findUncheckedInstances, isOutsideGroup } from './hosts.ts';
 import { findLinkProblems, withoutCutOffMembers } from './links.ts';
 import { findRegionProblems } from './lostRegions.ts';
-import { listAbsent, withAdviceToStop } from './lostUnderLock.ts';
+import { listAbsent } from './lostUnderLock.ts';
 import { findOpenAccess } from './openAccess.ts';
-import { describeMissingQuorum, hasSlowQuorum, ofDamagedMajority, ofSickMembers, slowCluster } from './sickMembers.ts';
-import { adviceOnUnseenVoters, isAnyServing, mayHaveQuorum, mayServeUnseen } from './unseenVoters.ts';
+import { adviceOnUnseenVoters, ofMargin, ofMissingLeader } from './quorumProblems.ts';
+import { ofSickMembers } from './sickMembers.ts';
 import { withUserTrust } from './userTrust.ts';
 
 /** Lifecycle state of an instance whose group is unknown. */
@@ -50,8 +50,7 @@ export function problemsOf(facts: StatusFacts): readonly Problem[] {
   if (isUnseen) known.push(noAgentReached);
   if (facts.regions === 'unknown') known.push(regionsUnknown);
   if (isRefusing) known.push(allCertificatesEnded);
-  const found = withoutConsequences(symptomsOf(facts), known);
-  const problems = mayServeUnseen(facts) ? found : withAdviceToStop(found, facts);
+  const problems = withoutConsequences(symptomsOf(facts, assessCluster(facts)), known);
   return [...withWayBack(problems, facts), ...findOpenAccess(facts, problems), ...ofClients(facts)];
 }
 
@@ -59,9 +58,9 @@ function isEnded({ code }: Problem): boolean {
   return code === 'certificatesEnded';
 }
 
-function symptomsOf(facts: StatusFacts): readonly Symptom[] {
+function symptomsOf(facts: StatusFacts, assessment: Assessment): readonly Symptom[] {
   const descriptions = facts.group.instances.flatMap(({ agent }) => agent ?? []);
-  const fromAgents = withRestoreTest(reportedBy(descriptions, mayHaveQuorum(facts)), facts.restoreTest);
+  const fromAgents = withRestoreTest(reportedBy(descriptions, assessment.judgeRecovery()), facts.restoreTest);
   if (isDormant(facts.dormant)) {
     const kept = findUncheckedInstances(facts.group, facts.dormant.data.unchecked);
     return [...kept, ...fromAgents, ofDormant(facts, facts.dormant), ...ofLock(facts)];
@@ -82,11 +81,9 @@ function symptomsOf(facts: StatusFacts): readonly Symptom[] {
     ...withUserTrust(fromAgents, facts.userTrust),
     ...faultsOfAll(descriptions).filter(({ heading }) => reported.every((one) => one.heading !== heading)),
     // A recovery terminates the instances that do not answer.
-    ...(operating(facts) && facts.lock?.purpose === 'RecoverCluster'
-      ? []
-      : findHostProblems(facts, mayHaveQuorum(facts))),
+    ...(operating(facts) && facts.lock?.purpose === 'RecoverCluster' ? [] : findHostProblems(facts, assessment)),
     ...ofSickMembers(connected),
-    ...ofCluster(facts),
+    ...ofCluster(facts, assessment),
     ...once(facts.group.instances.flatMap(notReached)),
     ...connected.instances.flatMap(ofInstance),
     ...ofDatabases(descriptions),
@@ -122,7 +119,8 @@ function notRead({ service, reason }: StatusFacts['unread'][number], facts: Stat
     };
   const text = `the cluster record could not be read from DynamoDB: ${reason}`;
   if (facts.regions !== 'unknown') return { text, heading: 'record-unreachable' };
-  const verdict = isAnyServing(facts) ? 'The cluster serves' : 'It is not known whether the cluster serves';
+  const verdict =
+    assessCluster(facts).serves === 'yes' ? 'The cluster serves' : 'It is not known whether the cluster serves';
   const limit = `This status shows only the home region, because the record lists the others. ${adviceOnUnseenVoters}`;
   return { text: `${text}. ${verdict}. ${limit}`, heading: 'record-unreachable' };
 }
@@ -139,7 +137,7 @@ function ofRecord(facts: StatusFacts): Problem[] {
   return [{ text: `the cluster has not been created${how}${loss}`, heading: 'bootstrap-failed' }];
 }
 
-function ofCluster(facts: StatusFacts): Problem[] {
+function ofCluster(facts: StatusFacts, assessment: Assessment): Problem[] {
   const { group, bootstrap } = facts;
   const agents = group.instances.map(({ agent }) => agent).filter((agent) => agent !== null);
   const running = agents.filter(({ member }) => member !== null);
@@ -152,45 +150,15 @@ function ofCluster(facts: StatusFacts): Problem[] {
   const leader =
     running.find(({ member, foreignMembers = [] }) => member?.isLeader || foreignMembers.length > 0) ??
     running.find(({ member }) => member?.leaderId);
-  if (leader === undefined) {
-    if (hasSlowQuorum(group, group.desired)) return [slowCluster];
-    if (mayServeUnseen(facts)) return [unseenQuorum];
-    const damaged = ofDamagedMajority(group);
-    if (damaged.length > 0) return damaged;
-    const blindness = ofBlindAgents(group);
-    if (blindness.length > 0) return blindness;
-    return [...ofAllLost(facts), { text: withoutLeader(running, group), heading: 'no-leader' }];
-  }
+  if (leader === undefined) return ofMissingLeader(facts, assessment);
   const upgrading = operating(facts) && facts.lock?.purpose === 'RollingUpgrade';
   return [
-    ...ofMembership(leader, group),
+    ...ofMembership(leader, group, assessment),
     ...ofBlindLeader(leader, group),
     ...(upgrading ? [] : ofVersions(running)),
     // A halted migration is reported with its lock.
     ...(facts.lock?.holder !== undefined && facts.lock.purpose === 'MigrateToTls' ? [] : ofTransports(running)),
   ];
-}
-
-const unseenQuorum: Problem = {
-  text: `no member that answers has a leader, but the other voters could be a quorum, and may still take writes. Do not recover the cluster, and do not terminate an instance. ${adviceOnUnseenVoters}`,
-  heading: 'no-leader',
-};
-
-/** Returns the problem of a cluster without a leader, with the members that do not answer. */
-function withoutLeader(running: readonly Description[], { instances }: StatusFacts['group']): string {
-  const reasons = instances.flatMap(({ instanceId, agent }) =>
-    agent === null ? [] : `${instanceId}: ${agent.reason}`,
-  );
-  if (running.length === 0 && reasons.length > 0)
-    return `etcd answers on no member, so reads and writes fail. ${reasons.join('; ')}`;
-  const voters = running.map(({ member }) => member?.members.filter(({ isLearner }) => !isLearner) ?? []);
-  const [listed = []] = voters.sort((a, b) => b.length - a.length);
-  const down = listed.filter(({ name }) => !instances.some((one) => one.instanceId === name && one.agent?.member));
-  if (down.length === 0)
-    return 'there is no leader, so reads and writes fail. Check that the members can connect to each other on port 2380';
-  const count = `${listed.length - down.length} of ${listed.length} voters are running, but the quorum is ${quorum(listed.length)}`;
-  const next = 'restore them, and do not remove or terminate any other member';
-  return `there is no leader, so reads and writes fail. ${count}; missing: ${down.map(({ id, name }) => name || `the unstarted member ${id}`).join(', ')}: ${next}`;
 }
 
 /** Finds an unfinished migration. Until it is completed, agents use HTTP with members that do not support TLS. */
@@ -202,7 +170,7 @@ function ofTransports(running: readonly Description[]): Problem[] {
 }
 
 /** Checks the leader's member list. */
-function ofMembership(leader: Description, group: StatusFacts['group']): Problem[] {
+function ofMembership(leader: Description, group: StatusFacts['group'], assessment: Assessment): Problem[] {
   const { instances, desired } = group;
   const { member, housekeeping, foreignMembers = [] } = leader;
   const listed = member?.members ?? [];
@@ -212,31 +180,16 @@ function ofMembership(leader: Description, group: StatusFacts['group']): Problem
   const dead = listed.filter(({ id, name }) => name !== '' && !known.has(name) && !foreign.has(id));
   // Agents report foreign members themselves. These vote, but do not count toward the size of the group.
   const own = voters.filter(({ id }) => !foreign.has(id)).length;
-  const healthy = voters.filter(({ id, name }) => foreign.get(id) ?? isHealthy(instances, name)).length;
-  const margin = healthy - quorum(voters.length);
   const problems: Problem[] = dead.map(({ id, name }) => {
     return { text: `the member ${id} (${name}) has no instance in the Auto Scaling group`, heading: 'dead-member' };
   });
-  if (margin < 0 && hasSlowQuorum(group, voters.length)) problems.push(slowCluster);
-  else if (margin < 0 || (margin === 0 && voters.length >= 3)) {
-    // A member answers a linearizable read only with a quorum.
-    const isUnseen = leader.answersReads && instances.some(({ agent }) => agent !== null && isBlind(agent));
-    const lost = isUnseen
-      ? 'the cluster serves, but not all agents can see their members'
-      : describeMissingQuorum(group, voters.length);
-    const what = margin < 0 ? lost : 'if another member fails, the quorum is lost';
-    problems.push({ text: `${healthy} of ${voters.length} voters are healthy: ${what}`, heading: 'quorum-at-risk' });
-  }
+  problems.push(...ofMargin(assessment));
   if (own < desired) problems.push({ text: `${own} of ${desired} members have joined`, heading: 'member-missing' });
   if (own > desired) {
     problems.push({ text: `${own} members, but the desired capacity is ${desired}`, heading: 'surplus-members' });
   }
   const late = (housekeeping?.findings ?? []).filter(({ kind }) => kind === 'lateNewMember');
   return [...problems, ...late.map(({ text }): Problem => ({ text, heading: 'new-member-late' }))];
-}
-
-function isHealthy(instances: readonly InstanceFacts[], name: string): boolean {
-  return instances.find(({ instanceId }) => instanceId === name)?.agent?.answersReads === true;
 }
 
 function ofVersions(running: readonly Description[]): Problem[] {

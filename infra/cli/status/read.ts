@@ -111,10 +111,7 @@ export async function readStatus(outputs: Outputs, options: StatusOptions = {}):
   );
   const silent = listSilentRegions(found, instances);
   const drained = settings === null ? undefined : await read('DynamoDB', readDrainedInstance, undefined);
-  return {
-    cluster,
-    at,
-    bootstrap,
+  const seen = {
     group: {
       name: group,
       desired: found.groups.reduce((sum, { desired }) => sum + desired, 0),
@@ -122,9 +119,16 @@ export async function readStatus(outputs: Outputs, options: StatusOptions = {}):
       suspended: found.groups.flatMap(({ suspended }) => suspended),
     },
     ...selectRegions(outputs, settings, regions),
+    withoutEc2: found.withoutEc2.map(({ region }) => region),
+  };
+  return {
+    cluster,
+    at,
+    bootstrap,
+    ...seen,
     ...selectIntendedLayout(settings, found.groups),
     silent,
-    ...(await read('DynamoDB', () => readLostRegions(settings, { groups: found.groups, silent }, instances), {})),
+    ...(await read('DynamoDB', () => readLostRegions(settings, { groups: found.groups, silent }, seen), {})),
     unread: unread(),
     lock,
     holderEnded,

@@ -1,22 +1,25 @@
 /** Reads the instances of a cluster from Auto Scaling, EC2 and their agents. */
 
+import { classifyFailedCall } from '#model/reports/failedCalls.ts';
 import { regionOfZone } from '#model/rules/regions.ts';
 import type { Description } from '../../../agent/protocol.ts';
 import { listInstances } from '../../../tasks/aws/instances.ts';
 import { noteRegionOf } from '../../../tasks/aws/runCommand.ts';
 import { SilentRegion } from '../../../tasks/aws/silentRegion.ts';
-import { areAllSilent } from '../../../tasks/shared/decide/silence.ts';
+import { isStopped } from '../../../tasks/shared/decide/clusterPicture.ts';
+import { findSilentService } from '../../../tasks/shared/decide/silence.ts';
 import { groupFacts, type RegionGroup, taggedInstances } from './aws.ts';
 import type { InstanceFacts, StatusFacts } from './facts.ts';
-import { isStopped, parseEc2State } from './hosts.ts';
+import { parseEc2State } from './hosts.ts';
 
 type Silent = StatusFacts['silent'];
 
 interface FoundGroups {
+  readonly regions: readonly string[];
   readonly groups: readonly RegionGroup[];
   /** The regions whose Auto Scaling does not answer. */
   readonly silent: Silent;
-  /** The other regions whose EC2 does not answer. */
+  /** The regions whose EC2 could not be read. */
   readonly withoutEc2: Silent;
 }
 
@@ -28,7 +31,7 @@ export async function readGroups(regions: readonly string[], name: string, clust
   const readGroup = async (region: string) => {
     // In the other order, an instance that is launched between the two requests would seem detached.
     const tagged = await taggedInstances(region, cluster).catch((error: Error) => {
-      if (error instanceof SilentRegion) withoutEc2.push({ region, reason: error.reason, isUnreachable: true });
+      withoutEc2.push(describeFailure(region, error));
       return null;
     });
     try {
@@ -38,28 +41,33 @@ export async function readGroups(regions: readonly string[], name: string, clust
         .map((one) => ({ ...one, lifecycleState: 'Detached' }));
       groups.push({ ...group, instances: [...group.instances, ...detached] });
     } catch (error) {
-      silent.push(
-        error instanceof SilentRegion
-          ? { region, reason: error.reason, isUnreachable: true }
-          : { region, reason: (error as Error).message },
-      );
+      silent.push(describeFailure(region, error as Error));
       if (tagged !== null) groups.push({ region, name, desired: tagged.length, instances: tagged, suspended: [] });
     }
   };
   await Promise.all(regions.map(readGroup));
-  return {
-    groups,
-    silent,
-    withoutEc2: withoutEc2.filter(({ region }) => silent.every((one) => one.region !== region)),
-  };
+  return { regions, groups, silent, withoutEc2 };
 }
 
-/** A region without EC2 is silent too, unless one of its agents answers. */
-export function listSilentRegions({ silent, withoutEc2 }: FoundGroups, instances: readonly InstanceFacts[]): Silent {
-  const unseen = withoutEc2.filter(({ region }) =>
-    areAllSilent(instances.filter(({ zone }) => regionOfZone(zone) === region).map(({ agent }) => agent)),
-  );
-  return [...silent, ...unseen.map((one) => ({ ...one, isWithoutEc2: true as const }))];
+function describeFailure(region: string, error: Error): Silent[number] {
+  if (error instanceof SilentRegion) return { region, reason: error.reason, isUnreachable: true };
+  return { region, reason: error.message, ...(classifyFailedCall(error) !== 'unreachable' && { isRefused: true }) };
+}
+
+/** Returns them in the order of the regions. One without EC2 or Systems Manager is silent too, unless an agent answers. */
+export function listSilentRegions(
+  { regions, silent, withoutEc2 }: FoundGroups,
+  instances: readonly InstanceFacts[],
+): Silent {
+  return regions.flatMap((region) => {
+    const withoutGroup = silent.find((one) => one.region === region);
+    if (withoutGroup !== undefined) return withoutGroup;
+    const there = instances.filter(({ zone }) => regionOfZone(zone) === region);
+    const ofEc2 = withoutEc2.find((one) => one.region === region && one.isUnreachable);
+    const service = findSilentService(there, ofEc2 !== undefined);
+    const reason = ofEc2?.reason ?? there.find(({ isRegionSilent }) => isRegionSilent)?.unreachable ?? '';
+    return service === null ? [] : { region, reason, isUnreachable: true, service };
+  });
 }
 
 /** Throws an error if the agent cannot be reached. */
@@ -84,6 +92,8 @@ export async function describeInstances(
     try {
       return { ...place, agent: await queryAgent(one.instanceId), unreachable: null };
     } catch (error) {
+      if (error instanceof SilentRegion)
+        return { ...place, agent: null, unreachable: error.reason, isRegionSilent: true };
       return { ...place, agent: null, unreachable: (error as Error).message };
     }
   });

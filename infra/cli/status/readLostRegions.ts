@@ -2,9 +2,9 @@
 
 import type { ClusterSettings } from '#model/record/clusterSettings.ts';
 import { regionOfZone } from '#model/rules/regions.ts';
-import { listedNames } from '../../../tasks/shared/decide/memberReports.ts';
-import { readSilence, selectMembersIn } from '../../../tasks/shared/silence.ts';
-import type { InstanceFacts, StatusFacts } from './facts.ts';
+import { findSilence } from '../../../tasks/shared/decide/silence.ts';
+import { readRecordedMembers } from '../../../tasks/shared/silence.ts';
+import type { StatusFacts } from './facts.ts';
 
 /** The answers of the regions that were not given up. */
 interface FoundGroups {
@@ -15,30 +15,26 @@ interface FoundGroups {
 export async function readLostRegions(
   settings: ClusterSettings | null,
   { groups, silent }: FoundGroups,
-  instances: readonly InstanceFacts[],
-): Promise<Pick<StatusFacts, 'silence' | 'givenUp'>> {
-  const unreachable = silent.filter(({ isUnreachable }) => isUnreachable).map(({ region }) => region);
-  const reports = instances
-    .filter(({ zone }) => !unreachable.includes(regionOfZone(zone) ?? ''))
-    .filter(({ agent, lifecycleState }) => agent !== null || !lifecycleState.startsWith('Terminat'))
-    .map(({ instanceId, agent }) => ({ instanceId, description: agent, problem: '' }));
+  seen: Pick<StatusFacts, 'group' | 'regions' | 'withoutEc2'>,
+): Promise<Pick<StatusFacts, 'silence' | 'givenUp' | 'recorded'>> {
+  const { instances } = seen.group;
+  const recorded = await readRecordedMembers(instances);
+  const listed = instances.flatMap(({ agent }) => agent?.member?.members.map(({ name }) => name) ?? []);
   const regions = (settings?.regions ?? []).map((one, index) => ({ entry: index, ...one }));
   // The groups are in the order of their answers.
   const layout = regions.flatMap(({ region }) =>
     groups.filter((group) => group.region === region).map(({ desired }) => ({ region, members: desired })),
   );
   const active = [...groups, ...silent].map(({ region }) => region);
-  const givenUp = await Promise.all(
-    regions
-      .filter(({ region }) => !active.includes(region))
-      .map(async ({ region }) => ({
-        region,
-        layout,
-        copyRegion: settings?.copyRegion,
-        regions,
-        members: await selectMembersIn([region], listedNames(reports)),
-      })),
-  );
-  const silence = await readSilence(unreachable, reports);
-  return { ...(silence && { silence }), ...(givenUp.length > 0 && { givenUp }) };
+  const givenUp = regions
+    .filter(({ region }) => !active.includes(region))
+    .map(({ region }) => ({
+      region,
+      layout,
+      copyRegion: settings?.copyRegion,
+      regions,
+      members: [...new Set(listed)].filter((name) => regionOfZone(recorded?.zones[name] ?? '') === region).sort(),
+    }));
+  const silence = findSilence({ ...seen, silent, recorded }, layout);
+  return { ...(silence && { silence }), ...(givenUp.length > 0 && { givenUp }), ...(recorded && { recorded }) };
 }

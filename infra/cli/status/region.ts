@@ -2,12 +2,17 @@
 import type { Problem } from '#model/reports/problems.ts';
 import { listHealthReasons } from '#model/reports/reasons.ts';
 import { quorum } from '#model/rules/membership.ts';
-import { lacksLeader } from '../../../tasks/shared/decide/lostQuorum.ts';
+import {
+  assessCluster,
+  isStopped,
+  lacksLeader,
+  listCurrentMembers,
+} from '../../../tasks/shared/decide/clusterPicture.ts';
 import { labelledLines, type Outcome, paragraphs, wrapped } from '../shared/form.ts';
 import { commandLine } from '../shared/options.ts';
 import { durationText, table } from '../shared/text.ts';
 import type { InstanceFacts } from './facts.ts';
-import { isStopped, listCurrentMembers } from './hosts.ts';
+import { toSeenPart } from './service.ts';
 import { cellsOf } from './text.ts';
 
 export interface RegionFacts {
@@ -70,12 +75,8 @@ function listReasons({ instanceId, agent, unreachable, isTerminated }: InstanceF
 
 /** A region that is cut off from this one can still take writes, by any member list that may be current. */
 function describeOtherVoters({ region, instances }: RegionFacts): string {
-  const lists = instances
-    .map(({ agent }) => agent?.member?.members.filter(({ isLearner }) => !isLearner) ?? [])
-    .filter((voters) => voters.length > 0);
-  const isElsewhere = ({ name }: { readonly name: string }) => instances.every(({ instanceId }) => instanceId !== name);
-  const mayBeQuorum =
-    lists.length === 0 || lists.some((voters) => voters.filter(isElsewhere).length >= quorum(voters.length));
+  const { voters, couldBeQuorum } = assessCluster(toSeenPart({ instances }));
+  const mayBeQuorum = voters.length === 0 || couldBeQuorum(({ id }) => instances.every((one) => one.instanceId !== id));
   const others = mayBeQuorum
     ? 'The voters in other regions could be a quorum, and may still take writes'
     : 'The voters in other regions are no quorum by themselves';

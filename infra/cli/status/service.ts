@@ -1,7 +1,12 @@
 /** Whether clients are served, and by which voters, for `status` and the page. Pure. */
 
 import { assess, isRunning, type JudgedMember, type Link } from '#model/rules/assessment.ts';
-import { drawPicture, type SeenCluster, type SeenInstance } from '../../../tasks/shared/decide/clusterPicture.ts';
+import {
+  drawPicture,
+  isStandIn,
+  type SeenCluster,
+  type SeenInstance,
+} from '../../../tasks/shared/decide/clusterPicture.ts';
 
 export interface Service {
   /** Null: unknown. */
@@ -37,13 +42,15 @@ export function describeService(facts: SeenCluster | SeenPart): Service {
   const { serves, voters } = assess(picture);
   return {
     serves: serves === 'unknown' ? null : serves === 'yes',
-    voters: voters.map((voter) => ({
-      name: voter.id,
-      region: voter.region ?? null,
-      zone: voter.zone ?? null,
-      state: summarizeState(voter, serves === 'no'),
-      isLeader: voter.id === picture.leaderId,
-    })),
+    voters: voters
+      .filter((voter) => !isStandIn(voter))
+      .map((voter) => ({
+        name: voter.id,
+        region: voter.region ?? null,
+        zone: voter.zone ?? null,
+        state: summarizeState(voter, serves === 'no'),
+        isLeader: voter.id === picture.leaderId,
+      })),
     links: picture.links,
   };
 }

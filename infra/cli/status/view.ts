@@ -1,5 +1,6 @@
 /** The status on a terminal. The problems and the verdict stand at the end, where they stay in sight. */
 import type { Problem } from '#model/reports/problems.ts';
+import { isStopped } from '../../../tasks/shared/decide/clusterPicture.ts';
 import { dryRunPrefix } from '../executions/names.ts';
 import { inCommandWords, type Typed } from '../operations/advice.ts';
 import { waysOutLines } from '../operations/text.ts';
@@ -11,7 +12,6 @@ import { table } from '../shared/text.ts';
 import { describeAlarmsOn } from './alarms.ts';
 import type { InstanceFacts, StatusFacts } from './facts.ts';
 import { describeHalt } from './halt.ts';
-import { isStopped } from './hosts.ts';
 import { memberTable } from './memberTable.ts';
 import { describeRegion, type RegionStatus } from './region.ts';
 import { describeService } from './service.ts';

@@ -1,7 +1,8 @@
 /** Finds the instances that join, leave or were lost. Pure. */
 
+import { isStopped, listCurrentMembers } from '../../../tasks/shared/decide/clusterPicture.ts';
 import type { InstanceFacts, StatusFacts } from '../../cli/status/facts.ts';
-import { isOutsideGroup, isStopped, listCurrentMembers, warnOfHosts } from '../../cli/status/hosts.ts';
+import { isOutsideGroup, warnOfHosts } from '../../cli/status/hosts.ts';
 import { listAbsent, listLost } from '../../cli/status/lostUnderLock.ts';
 import type { MemberView, UpkeepView } from './views.ts';
 

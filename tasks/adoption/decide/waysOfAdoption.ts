@@ -15,7 +15,7 @@ const machine = 'AdoptCluster';
 
 type Adoption = Pick<AdoptionRecord, 'phase'> | null;
 
-export function selectAdoption({ adoption: phase = 'none' }: HaltFacts): Adoption {
+function selectAdoption({ adoption: phase = 'none' }: HaltFacts): Adoption {
   return phase === 'none' ? null : { phase };
 }
 

@@ -13,7 +13,6 @@ import {
   readBootstrap,
   readData,
   readDormant,
-  readLogEnd,
   readRecovering,
   readSettings,
   readTransport,
@@ -22,6 +21,7 @@ import { SilentRegion } from '../../aws/silentRegion.ts';
 import { adviseToStop, lockProblems } from '../../shared/decide/lock.ts';
 import type { MemberReport } from '../../shared/decide/memberReports.ts';
 import { readLockFacts } from '../../shared/lockHolder.ts';
+import { readRecentLogEnd } from '../../shared/silence.ts';
 import type { RecordedAuth } from '../decide/authPlan.ts';
 import type { PhaseFacts } from '../decide/recoveryPhase.ts';
 import { listAdoptionObstacles, listDifferingMembers, type RecoveryFacts } from '../decide/recoveryPlan.ts';
@@ -77,16 +77,11 @@ export async function readCluster(execution: string, givingUp?: string): Promise
   };
 }
 
-/**
- * An agent records the end of its log repeatedly while it has no quorum. An older record belongs to an earlier loss.
- */
-const logEndValidMs = 60_000;
-
 /** Returns the recent items `log#<member>`, by the name of the member. */
 export async function readLogEnds(reports: readonly MemberReport[]): Promise<ReadonlyMap<string, LogEndRecord>> {
   const logEndRecords = reports.map(async ({ instanceId }) => {
-    const end = await readLogEnd(instanceId);
-    return end !== null && Date.now() - Date.parse(end.readAt) < logEndValidMs ? [[instanceId, end] as const] : [];
+    const end = await readRecentLogEnd(instanceId);
+    return end !== null ? [[instanceId, end] as const] : [];
   });
   return new Map((await Promise.all(logEndRecords)).flat());
 }

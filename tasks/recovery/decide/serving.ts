@@ -3,8 +3,8 @@
  */
 
 import type { LogEndRecord } from '#model/record/recoveryRecord.ts';
+import { assess } from '#model/rules/assessment.ts';
 import { findLockOut } from '#model/rules/lockedOut.ts';
-import { quorum } from '#model/rules/membership.ts';
 import type { Description } from '../../../agent/protocol.ts';
 import type { MemberReport } from '../../shared/decide/memberReports.ts';
 
@@ -31,9 +31,14 @@ export function decideServing(
   const voterLists = (reportedLists.length > 0 ? reportedLists : logEndRecords.map(({ voters }) => voters)).filter(
     ({ length }) => length > 0,
   );
-  const canHaveQuorum = (voters: readonly string[]) =>
-    possiblyServing.filter(({ instanceId }) => voters.includes(instanceId)).length >= quorum(voters.length);
-  if (members.length === 0 || (voterLists.length > 0 && !voterLists.some(canHaveQuorum))) return { verdict: 'no' };
+  const { serves } = assess({
+    members: [...new Set(voterLists.flat())].map((id) => ({
+      id,
+      state: possiblyServing.some(({ instanceId }) => instanceId === id) ? 'unknown' : 'down',
+    })),
+    lists: voterLists.map((voters) => voters.map((id) => ({ id }))),
+  });
+  if (members.length === 0 || serves === 'no') return { verdict: 'no' };
   return {
     verdict: 'unknown',
     members,

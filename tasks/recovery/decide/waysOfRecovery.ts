@@ -41,5 +41,12 @@ function buildOwnInput({ lock, haltedInput = {}, recovery }: HaltFacts): WayOut[
 
 export function planRecoveryAgain(input: WayOut['input']): WayOut {
   const remark = 'Read which writes it loses, and then run it without the dry run';
-  return { kind: 'recover', machine, input: { ...input, dryRun: true }, goal: 'plan the recovery again', remark };
+  return {
+    kind: 'recover',
+    machine,
+    input: { ...input, dryRun: true },
+    goal: 'plan the recovery again',
+    remark,
+    isFinal: true,
+  };
 }

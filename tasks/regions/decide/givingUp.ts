@@ -3,11 +3,12 @@
 import type { RegionChangeRecord } from '#model/record/record.ts';
 import { findUnrestoredRotation } from '../../rotation/decide/rotationRecord.ts';
 import { type ClusterFacts, toReports } from '../../shared/decide/clusterFacts.ts';
+import { toSeenCluster } from '../../shared/decide/clusterPicture.ts';
 import type { Problems } from '../../shared/decide/clusterProblems.ts';
 import type { GroupState } from '../../shared/decide/group.ts';
 import { lockProblems } from '../../shared/decide/lock.ts';
 import { foreignProblems, healthProblems, type MemberReport } from '../../shared/decide/memberReports.ts';
-import { countSpareVoters } from '../../shared/decide/silence.ts';
+import { whyRegionIsNeeded } from '../../shared/decide/silence.ts';
 import type { CheckedRegionChange } from '../tasks.ts';
 
 /** Returns the region that a request leaves without an answer from there. That is the only way to leave a marked one. */
@@ -42,13 +43,10 @@ export interface GivingUpFacts extends ClusterFacts {
  */
 export function findGivingUpProblems(facts: GivingUpFacts, region: string): Problems {
   const reports = toReports(facts.surveys);
-  const hasQuorum = (countSpareVoters([...reports, ...facts.leaving]) ?? -1) >= 0;
+  const needed = whyRegionIsNeeded(toSeenCluster([...reports, ...facts.leaving]), region);
   return {
     lasting: [...lockProblems(facts, 'First abandon that operation, as status advises'), ...foreignProblems(reports)],
-    passing: [
-      ...(hasQuorum ? [] : [`the healthy voters outside ${region} are no quorum`, ...healthProblems(reports)]),
-      ...listOwedProcesses(facts),
-    ],
+    passing: [...(needed === null ? [] : [needed, ...healthProblems(reports)]), ...listOwedProcesses(facts)],
   };
 }
 

@@ -1,12 +1,9 @@
 /** Decides whether an operation has lost the quorum. No successor can join then, so it must not wait for one. Pure. */
 
-import { quorum } from '#model/rules/membership.ts';
+import { isRunning } from '#model/rules/assessment.ts';
 import { forgetsLeader } from '#model/versions/lostLeader.ts';
-import type { Description } from '../../../agent/protocol.ts';
-import { listVoters, type MemberReport } from './memberReports.ts';
-
-const isServing = (reports: readonly MemberReport[]): boolean =>
-  reports.some(({ description }) => description?.answersReads);
+import { assessCluster, lacksLeader, toSeenCluster } from './clusterPicture.ts';
+import { listedNames, type MemberReport } from './memberReports.ts';
 
 /**
  * Returns whether too few voters are left. Those that their group terminates in order serve until they have successors.
@@ -18,29 +15,14 @@ export function isMajorityLost(
   lost: readonly string[],
   expected: readonly string[],
 ): boolean {
-  const listed = listVoters(reports);
-  const voters = listed.length > 0 ? listed : expected;
-  const running = listRunning(reports);
-  const left = voters.filter((name) => !lost.includes(name) || running.includes(name));
-  return voters.length > 0 && left.length < quorum(voters.length) && !isServing(reports);
-}
-
-const listRunning = (reports: readonly MemberReport[]): readonly string[] =>
-  reports.filter(({ description }) => description?.member).map(({ instanceId }) => instanceId);
-
-/** Returns whether etcd reports that it has no leader, or has restarted and cannot report that. */
-export const lacksLeader = ({ seesNoLeader, diagnosis }: Description): boolean =>
-  seesNoLeader === true || diagnosis?.awaitsLeader === true;
-
-/** Returns whether a voter still loads its database, and enough voters have a process to elect a leader afterwards. */
-function isQuorumStarting(reports: readonly MemberReport[]): boolean {
-  const listed = listVoters(reports);
-  const voters = listed.length > 0 ? listed : reports.map(({ instanceId }) => instanceId);
-  const started = reports.flatMap(({ instanceId, description }) =>
-    voters.includes(instanceId) && description?.etcd.pid != null ? [description] : [],
-  );
-  const isLoading = started.some(({ diagnosis }) => diagnosis?.condition === 'catchingUp');
-  return isLoading && started.length >= quorum(voters.length);
+  const listed = listedNames(reports);
+  const instances = (listed.length > 0 ? listed : expected).map((instanceId) => {
+    const description = reports.find((one) => one.instanceId === instanceId)?.description ?? null;
+    const isTerminated = lost.includes(instanceId) && !description?.member;
+    return { instanceId, zone: '', agent: isTerminated ? null : description, isTerminated };
+  });
+  const seen = { group: { desired: 0, instances }, silent: [], lock: { instances: expected } };
+  return assessCluster(seen).judgeRecovery() === 'required';
 }
 
 /**
@@ -48,10 +30,10 @@ function isQuorumStarting(reports: readonly MemberReport[]): boolean {
  * answer shows nothing about its member.
  */
 export function listLeaderless(reports: readonly MemberReport[]): readonly string[] {
-  if (isServing(reports) || isQuorumStarting(reports)) return [];
-  const running = listRunning(reports);
-  const voters = listVoters(reports);
-  const isMinority = voters.filter((name) => running.includes(name)).length < quorum(voters.length);
+  const { serves, couldBeQuorum } = assessCluster(toSeenCluster(reports));
+  const isMinority = !couldBeQuorum(isRunning);
+  const isLoading = reports.some(({ description }) => description?.diagnosis?.condition === 'catchingUp');
+  if (serves === 'yes' || (isLoading && !isMinority)) return [];
   return reports
     .filter(({ description }) => {
       if (description === null) return false;

@@ -8,6 +8,8 @@ export interface MemberReport {
   readonly description: Description | null;
   /** Why the agent did not answer. */
   readonly problem: string;
+  /** Set if Systems Manager of its region did not answer. */
+  readonly isRegionSilent?: true;
 }
 
 /** Returns the name of the current leader, or null if no healthy member knows it. */

@@ -1,6 +1,7 @@
 /** Decides whether a clean-up may terminate an instance. Auto Scaling cannot take a termination back. Pure. */
 
-import { quorum } from '#model/rules/membership.ts';
+import { assess } from '#model/rules/assessment.ts';
+import { drawPicture, toSeenCluster } from './clusterPicture.ts';
 import type { MemberReport } from './memberReports.ts';
 
 /**
@@ -11,8 +12,10 @@ export function mayQuorumNeed(instanceId: string, reports: readonly MemberReport
   const listed = reports.flatMap(({ description }) => description?.member?.members ?? []);
   if (listed.length === 0) return true;
   const voters = new Set(listed.filter(({ isLearner }) => !isLearner).map(({ name }) => name));
-  const serving = reports.filter((one) => one.instanceId !== instanceId && one.description?.answersReads).length;
+  const picture = drawPicture(toSeenCluster(reports));
   // Before etcd 3.4, a new member counts as a voter from its addition, but has no name until it starts.
-  if (!voters.has(instanceId)) return voters.has('') && serving === 0;
-  return serving < quorum(Math.max(1, voters.size - 1));
+  if (!voters.has(instanceId))
+    return voters.has('') && picture.members.every(({ id, state }) => id === instanceId || state !== 'serving');
+  const lists = picture.lists.map((list) => list.filter(({ id }) => id !== instanceId));
+  return assess({ ...picture, lists }).findObstacle(() => false) !== null;
 }

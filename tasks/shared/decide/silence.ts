@@ -1,78 +1,56 @@
 /** Judges a cluster without the regions that do not answer: what it tolerates, and whether they can be given up. Pure. */
 
-import { silenceAdvice } from '#model/reports/faults.ts';
-import { quorum } from '#model/rules/membership.ts';
+import {
+  assess,
+  isRunning,
+  type JudgedMember,
+  type Member,
+  mayAdviseRecovery,
+  type Selection,
+} from '#model/rules/assessment.ts';
 import { listCounts, mostMembers, sumMembers } from '../../regions/decide/regionLayout.ts';
 import type { Layout } from '../../regions/tasks.ts';
-import { lacksLeader } from './lostQuorum.ts';
-import { listVoters, type MemberReport } from './memberReports.ts';
-import type { Remainder, Silence, WayOut } from './wayOut.ts';
-import { formatWays } from './wayOut.ts';
-
-/**
- * Returns how many of these members may fail, if no others count. Negative if the quorum needs the others, and null if
- * none of these members serves.
- */
-export function countSpareVoters(reports: readonly MemberReport[]): number | null {
-  const serving = reports.filter(({ description }) => description?.answersReads);
-  const voters = listVoters(serving);
-  if (voters.length === 0) return null;
-  return serving.filter(({ instanceId }) => voters.includes(instanceId)).length - quorum(voters.length);
-}
-
-/**
- * Returns the instances whose agent does not answer, or whose etcd crashes, if the quorum may only lack those. Otherwise
- * it returns a quorum of members that wait for a leader, and so are cut off from each other. A recovery is no advice in
- * either case: the cluster may serve, or can do so again with all its writes.
- */
-export function listRepairable(reports: readonly MemberReport[]): readonly string[] {
-  const voters = listVoters(reports);
-  const existing = reports.filter(({ instanceId }) => voters.length === 0 || voters.includes(instanceId));
-  if (existing.length < quorum(voters.length)) return [];
-  const failing = existing.filter(({ description }) => description === null || description.phase === 'crashLooping');
-  const waiting = existing.filter(({ description }) => description !== null && lacksLeader(description));
-  const isPartitioned = failing.length === 0 && voters.length > 0 && waiting.length >= quorum(voters.length);
-  return (isPartitioned ? waiting : failing).map(({ instanceId }) => instanceId);
-}
-
-/**
- * Returns whether a region has agents, and none of them answers. If its EC2 does not answer either, the region counts as
- * silent, even if its Auto Scaling answers: no repair or recovery can do without both.
- */
-export function areAllSilent(agents: readonly MemberReport['description'][]): boolean {
-  return agents.length > 0 && agents.every((agent) => agent === null);
-}
+import { assessCluster, drawPicture, type SeenCluster, type SeenInstance, type SilentPlace } from './clusterPicture.ts';
+import { isHeld } from './group.ts';
+import { buildWait, type Remainder, type Silence, type WayOut } from './wayOut.ts';
 
 export type MemberList = readonly { readonly name: string; readonly isLearner?: boolean }[];
 
 /**
- * Returns whether the silent members are a quorum by any of the lists. A silent learner counts as a voter, since it may
- * have been promoted. So does a member without a name, whose region is unknown, unless it is a learner.
+ * Returns whether the silent members are a quorum by any of the lists. A member without a name counts as silent, since
+ * its region is unknown, unless it is a learner.
  */
 export function maySilentBeQuorum(lists: readonly MemberList[], silentNames: readonly string[]): boolean {
-  return lists.some((list) => {
-    const voters = list.filter(({ name, isLearner }) => !isLearner || silentNames.includes(name));
-    return voters.filter(({ name }) => name === '' || silentNames.includes(name)).length >= quorum(voters.length);
-  });
+  const members = lists.map((list, listAt) =>
+    list.map(({ name, isLearner = false }, at) => ({
+      id: name || `${listAt}.${at}`,
+      isLearner,
+      state: (name === '' ? !isLearner : silentNames.includes(name)) ? ('unknown' as const) : ('down' as const),
+      isBeyondReach: true,
+    })),
+  );
+  return assess({ members: members.flat(), lists: members }).judgeRecovery() === 'unsafe';
 }
 
 /**
- * Returns whether the members that did not answer could be a quorum beyond the reach of a recovery. A recovery can
- * terminate the instances at home, so a quorum of only those is judged as in one region.
- * @param homeNames the instances in the home region; none if its APIs do not answer
+ * Returns the service without which a region counts as silent, although its Auto Scaling answers; null if there is none,
+ * or any agent answers.
  */
-export function mayUnseenBeFarQuorum(
-  lists: readonly MemberList[],
-  unseenNames: readonly string[],
-  homeNames: readonly string[],
-): boolean {
-  const mayBeFar = (name: string): boolean => name === '' || (unseenNames.includes(name) && !homeNames.includes(name));
-  const listsWithFar = lists.filter((list) => list.some(({ name }) => mayBeFar(name)));
-  return maySilentBeQuorum(listsWithFar, unseenNames);
+export function findSilentService(
+  instances: readonly SeenInstance[],
+  hasSilentEc2: boolean,
+): NonNullable<SilentPlace['service']> | null {
+  const mayRun = instances.filter(
+    ({ state = 'running', lifecycleState = '' }) =>
+      state === 'running' && (!lifecycleState.startsWith('Terminat') || isHeld({ lifecycleState })),
+  );
+  if (mayRun.length === 0 || mayRun.some(({ agent }) => agent !== null)) return null;
+  if (hasSilentEc2) return 'EC2';
+  return mayRun.some(({ isRegionSilent }) => isRegionSilent) ? 'Systems Manager' : null;
 }
 
 /** Returns the size of a cluster with this many voters, one of which an operation may have added. */
-export const roundToClusterSize = (voters: number): number => Math.max(3, voters % 2 === 0 ? voters - 1 : voters);
+const roundToClusterSize = (voters: number): number => Math.max(3, voters % 2 === 0 ? voters - 1 : voters);
 
 /** With more members in the region that stays, a quorum at home would make the cluster too large. */
 const mostRemaining = Math.floor(mostMembers / 2);
@@ -90,6 +68,19 @@ export function chooseRemainder(size: number, remaining: Layout): Remainder {
   };
 }
 
+/**
+ * Returns undefined if every far region answers.
+ * @param layout the desired capacities of the groups that answer. The plan of a region change counts with those too: a
+ * rotation can have launched an instance that is no voter yet
+ */
+export function findSilence(seen: SeenCluster, layout: Layout): Silence | undefined {
+  const far = seen.regions === 'unknown' ? [] : (seen.regions ?? []).slice(1).map(({ region }) => region);
+  const regions = far.filter((one) => seen.silent.some(({ region, isUnreachable }) => region === one && isUnreachable));
+  if (regions.length === 0) return undefined;
+  const remaining = layout.filter(({ region }) => far.includes(region) && !regions.includes(region));
+  return { regions, ...chooseRemainder(roundToClusterSize(assessCluster(seen).voters.length), remaining) };
+}
+
 export function buildGivingUp(region: string, { homeMembers, crowdedRegion }: Remainder): WayOut {
   const remark = `First lower the desired capacity of the Auto Scaling group in ${crowdedRegion} to ${mostRemaining}, and wait until its surplus member has left`;
   return {
@@ -101,54 +92,143 @@ export function buildGivingUp(region: string, { homeMembers, crowdedRegion }: Re
   };
 }
 
-/** Returns whether a survivor's member list shows that a recovery would refuse. Otherwise, only its dry run can tell. */
-export function isRecoveryRefused({ mayBeQuorum, lacksVoters }: Silence): boolean {
-  return mayBeQuorum && !lacksVoters;
+/** A member without a known place may be there too. */
+const selectIn =
+  (regions: readonly string[]): Selection =>
+  ({ region, isBeyondReach }) =>
+    region == null ? isBeyondReach === true : regions.includes(region);
+
+/**
+ * Returns why the voters outside a region cannot continue without it; null if they can. The planner and the advice both
+ * ask here. Giving up has no rollback, so the links that the quorum then needs must be proven.
+ */
+export function whyRegionIsNeeded(seen: SeenCluster, region: string): string | null {
+  const obstacle = assessCluster(seen).findObstacle(selectIn([region]), true);
+  if (obstacle === null) return null;
+  const finding = `the healthy voters outside ${region} are no quorum`;
+  if (obstacle.kind === 'voters') return finding;
+  const pairs = obstacle.pairs.map((ends) => ends.join(' and ')).join(', or between ');
+  return `${finding}, because no connection is known to work between ${pairs}`;
 }
 
-/** Returns the ways that do not wait for the regions. One execution gives up one region, and needs all others. */
-export function listWaysOfSilence(silence: Silence): readonly WayOut[] {
-  const { regions, spareVoters, repairable } = silence;
-  const [region, ...others] = regions;
-  if (region === undefined || others.length > 0) return [];
-  if (spareVoters !== null) return spareVoters < 0 ? [] : [buildGivingUp(region, silence)];
-  if (isRecoveryRefused(silence) || repairable.length > 0) return [];
-  const condition = silence.mayBeQuorum ? ', if the audit trail shows that its voters are no quorum' : '';
-  const goal = `plan a recovery that gives up ${region}${condition}`;
-  return [{ kind: 'recover', machine: 'RecoverCluster', input: { giveUpRegion: region, dryRun: true }, goal }];
-}
+/** What the regions' silence means for a cluster in which no member is seen to serve. */
+type Outlook =
+  /** `hasSurvivor`: otherwise only the settings show that, and a recovery decides by the audit trail. */
+  | { readonly kind: 'mayContinueThere'; readonly hasSurvivor: boolean }
+  | { readonly kind: 'repairable'; readonly names: readonly string[] }
+  | { readonly kind: 'noQuorum' };
 
-/** Returns what the cluster still tolerates, and the choice: sentences without the last full stop. */
-export function describeSilence(silence: Silence): string {
-  const { regions, spareVoters, mayBeQuorum, repairable } = silence;
-  const without = `Without ${regions.join(' and ')}`;
-  const choice = listWaysOfSilence(silence).length > 0 ? 'Wait for the region, or give it up' : 'Wait for the region';
-  if (spareVoters === null) {
-    const noQuorum = `${without}, no member reports a quorum`;
-    if (mayBeQuorum) return `${noQuorum}, but ${describePossibleQuorum(regions)}`;
-    if (repairable.length === 0) return `${noQuorum}. ${choice}`;
-    return `${noQuorum}, but ${repairable.join(', ')} may still provide one. Wait for the region, or give it up after you have repaired those instances`;
+function judgeOutlook(seen: SeenCluster, regions: readonly string[]): Outlook {
+  const picture = drawPicture(seen);
+  const { voters, couldBeQuorum } = assess(picture);
+  const isThere = selectIn(regions);
+  const mayReturn = (voter: JudgedMember): boolean => !isThere(voter) && voter.state !== 'lost';
+  const here = voters.filter(mayReturn);
+  if (couldBeQuorum(mayReturn)) {
+    const failing = here.filter((voter) => !isRunning(voter));
+    return { kind: 'repairable', names: (failing.length > 0 ? failing : here).map(({ id }) => id) };
   }
-  if (spareVoters < 0)
-    return `The cluster serves. ${without}, it would have no quorum, so it cannot give up those members. ${choice}`;
-  const failures = spareVoters > 1 ? `${spareVoters} further failures` : `${spareVoters || 'no'} further failure`;
-  return `${without}, the cluster serves and tolerates ${failures}. ${choice}`;
+  if (mayRecoverWithout(seen, regions)) return { kind: 'noQuorum' };
+  const isEnding = seen.group.instances.some(({ state }) => state === 'shutting-down');
+  return { kind: 'mayContinueThere', hasSurvivor: here.length > 0 || isEnding || !picture.isGuessed };
+}
+
+/** A recovery cannot stop the members in those regions, also if their agents answer now. */
+function mayRecoverWithout(seen: SeenCluster, regions: readonly string[]): boolean {
+  const picture = drawPicture(seen);
+  const hide = (member: Member): Member =>
+    selectIn(regions)(member) ? { ...member, state: 'unknown', isBeyondReach: true } : member;
+  const verdict = assess({ ...picture, members: picture.members.map(hide), links: [] }).judgeRecovery();
+  return mayAdviseRecovery(verdict) && assess(picture).judgeRecovery() !== 'needless';
+}
+
+/** Returns whether a survivor's member list shows that a recovery would refuse. Otherwise, only its dry run can tell. */
+export function isRecoveryRefused(seen: SeenCluster, { regions }: Silence): boolean {
+  const picture = drawPicture(seen);
+  return !picture.isGuessed && assess(picture).couldBeQuorum(selectIn(regions));
+}
+
+export function buildWaitForRegions(regions: readonly string[]): WayOut {
+  return buildWait(`wait for ${regions.join(' and ')}, which changes nothing, and check again`);
+}
+
+/** Returns the ways for regions that do not answer. Waiting is the first one, since the others have no rollback. */
+export function listWaysOfSilence(seen: SeenCluster, silence: Silence): readonly WayOut[] {
+  return [buildWaitForRegions(silence.regions), ...listWaysWithoutWaiting(seen, silence)];
+}
+
+/** One execution gives up one region, and needs all others. */
+function listWaysWithoutWaiting(seen: SeenCluster, silence: Silence): readonly WayOut[] {
+  const [region, ...others] = silence.regions;
+  if (region === undefined || others.length > 0 || seen.silent.length > 1) return [];
+  if (assessCluster(seen).serves === 'yes') return mayGiveUp(seen, region) ? [planGivingUp(region, silence)] : [];
+  const outlook = judgeOutlook(seen, [region]);
+  if (outlook.kind === 'noQuorum') return listRecoveryWithout(seen, silence);
+  if (outlook.kind === 'repairable' || outlook.hasSurvivor) return [];
+  return buildRecoveryWithout(seen, region, ', if the audit trail shows that its voters are no quorum');
+}
+
+/** As the planner, which refuses foreign members, and queries no detached instance. */
+function mayGiveUp(seen: SeenCluster, region: string): boolean {
+  const { group } = seen;
+  if (group.instances.some(({ agent }) => agent?.foreignMembers.length)) return false;
+  const instances = group.instances.filter(({ lifecycleState }) => lifecycleState !== 'Detached');
+  return whyRegionIsNeeded({ ...seen, group: { ...group, instances } }, region) === null;
+}
+
+function planGivingUp(region: string, remainder: Remainder): WayOut {
+  const { remark, ...way } = buildGivingUp(region, remainder);
+  // Until then, the planner refuses.
+  if (remark !== undefined) return { ...buildWait(`prepare to give up ${region}, and check again`), remark };
+  return {
+    ...way,
+    input: { ...way.input, dryRun: true },
+    goal: `see what it takes to ${way.goal}`,
+    remark: 'That has no rollback. Read the plan, and then run it without the dry run',
+    isFinal: true,
+  };
+}
+
+/** Returns the recovery that gives up the only silent region, if it cannot leave two clusters. */
+export function listRecoveryWithout(seen: SeenCluster, { regions }: Silence): readonly WayOut[] {
+  const [region, ...others] = regions;
+  if (region === undefined || others.length > 0 || !mayRecoverWithout(seen, regions)) return [];
+  return buildRecoveryWithout(seen, region);
+}
+
+/** A recovery refuses to give up a region whose Auto Scaling and EC2 answer. */
+function buildRecoveryWithout({ silent }: SeenCluster, region: string, condition = ''): readonly WayOut[] {
+  if (silent.some(({ service }) => service === 'Systems Manager')) return [];
+  const goal = `plan a recovery that gives up ${region}${condition}`;
+  const input = { giveUpRegion: region, dryRun: true };
+  return [{ kind: 'recover', machine: 'RecoverCluster', input, goal, isFinal: true }];
+}
+
+/** Returns the state of the cluster without these regions: sentences without the last full stop. */
+export function describeSilence(seen: SeenCluster, regions: readonly string[]): string {
+  const without = `Without ${regions.join(' and ')}`;
+  const { serves, countMargin, findObstacle } = assessCluster(seen);
+  if (serves !== 'yes') return `${without}, no member reports a quorum${describeOutlook(seen, regions)}`;
+  const margin = countMargin(selectIn(regions));
+  if (margin >= 0) {
+    const failures = margin > 1 ? `${margin} further failures` : `${margin || 'no'} further failure`;
+    return `${without}, the cluster serves and tolerates ${failures}`;
+  }
+  const obstacle = findObstacle(selectIn(regions));
+  const pairs = obstacle?.kind === 'links' ? obstacle.pairs.map((ends) => ends.join(' and ')) : [];
+  const why = pairs.length === 0 ? '' : `, because there is no connection between ${pairs.join(', or between ')}`;
+  return `The cluster serves. ${without}, it would have no quorum${why}, so it cannot give up those members`;
+}
+
+function describeOutlook(seen: SeenCluster, regions: readonly string[]): string {
+  if (assessCluster(seen).couldBeQuorum(selectIn(regions))) return `, but ${describePossibleQuorum(regions)}`;
+  const outlook = judgeOutlook(seen, regions);
+  if (outlook.kind === 'noQuorum') return '';
+  if (outlook.kind === 'repairable')
+    return `, but ${outlook.names.join(', ')} may still provide one. Repair those instances or their links first`;
+  return ', but the voters whose agents do not answer could be one, and may still take writes';
 }
 
 export function describePossibleQuorum(regions: readonly string[]): string {
   return `the voters in ${regions.join(' and ')} could be a quorum, and may still take writes, so a recovery could leave two clusters. Run status with --region ${regions[0]} to see whether they serve. Wait for the region, or deploy a clone if it never returns (docs/disaster-recovery.md#recover-a-lost-region)`;
-}
-
-/**
- * Adds the state of the cluster and the choice to the cause of a failure, before its heading of the runbook.
- * @param isLockFree otherwise its holder has to end first, whose ways out a halt lists itself
- */
-export function addSilence(cause: string, silence: Silence, isLockFree: boolean): string {
-  // A recovery has judged that itself, with more member lists.
-  if (cause.includes(describePossibleQuorum(silence.regions))) return cause;
-  const ways = isLockFree ? formatWays(listWaysOfSilence(silence)) : 'The command status lists the steps';
-  const verb = silence.regions.length > 1 ? 'do' : 'does';
-  const finding = cause.includes(silenceAdvice) ? '' : `${silence.regions.join(' and ')} ${verb} not answer`;
-  const added = [finding, describeSilence(silence), ways].filter(Boolean).join('. ');
-  return cause.replaceAll(silenceAdvice, '').replace(/(?= \(runbook: )|$/, `. ${added}`);
 }

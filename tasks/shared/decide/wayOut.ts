@@ -5,6 +5,7 @@ import type { AdoptionPhase } from '#model/record/adoption.ts';
 import type { DormantRecord } from '#model/record/dormant.ts';
 import type { LockRecord, RegionChangeRecord, TransportRecord, UpgradeRecord } from '#model/record/record.ts';
 import type { RecoveringRecord } from '#model/record/recoveryRecord.ts';
+import type { SeenCluster } from './clusterPicture.ts';
 import type { MemberReport } from './memberReports.ts';
 
 /** A field is absent if it could not be read, or if the ways out of this machine do not need it. */
@@ -27,17 +28,9 @@ export interface Remainder {
   readonly crowdedRegion?: string;
 }
 
-/** The cluster without the regions that do not answer (silence.ts). */
+/** The far regions that do not answer, in the order of the settings (silence.ts). */
 export interface Silence extends Remainder {
   readonly regions: readonly string[];
-  /** As `countSpareVoters`. */
-  readonly spareVoters: number | null;
-  /** Whether the voters in these regions could be a quorum by themselves. */
-  readonly mayBeQuorum: boolean;
-  /** Set if no instance knows the voters, so that only the settings tell that. A recovery reads the audit trail. */
-  readonly lacksVoters?: boolean;
-  /** As `listRepairable`. */
-  readonly repairable: readonly string[];
 }
 
 export interface HaltFacts extends HaltedOperation {
@@ -55,8 +48,8 @@ export interface HaltFacts extends HaltedOperation {
   readonly returnsTo?: string | undefined;
   /** Absent: all regions answer. */
   readonly silence?: Silence | undefined;
-  /** Whether a cluster in several regions may serve behind a cut link, with voters whose agents did not answer. */
-  readonly mayServeUnseen?: boolean;
+  /** Unlike `reports`, it has the terminating instances and the places. Absent: only `reports` are known. */
+  readonly seen?: SeenCluster;
   /** Absent: there is no adoption. */
   readonly adoption?: AdoptionPhase | 'none' | undefined;
   /** Of the certificate authorities. Absent if they were not read. */
@@ -74,9 +67,9 @@ export type HaltingMachine =
   | 'RotateInstances';
 
 export interface WayOut {
-  /** `back` returns to the state before, and keeps all writes. `recover` can lose some. */
-  readonly kind: 'resume' | 'back' | 'recover' | 'abandon';
-  /** Null for the command `unlock`, which has no state machine. */
+  /** `back` returns to the state before, and keeps all writes. `recover` can lose some. `wait` starts nothing. */
+  readonly kind: 'wait' | 'resume' | 'back' | 'recover' | 'abandon';
+  /** Null for the command `unlock`, which has no state machine, and for waiting. */
   readonly machine: HaltingMachine | 'Maintenance' | null;
   /** It never has a consent, such as `confirm` or "now": the operator gives that for the cluster as it is today. */
   readonly input: Readonly<Record<string, unknown>>;
@@ -86,7 +79,16 @@ export interface WayOut {
   readonly remark?: string;
   /** Whether a redrive of the halted execution does the same. */
   readonly isSameAsRedrive?: boolean;
+  /** It has no rollback, so its input is that of the dry run. */
+  readonly isFinal?: true;
 }
+
+/** Its command is `status`. */
+export function buildWait(goal: string): WayOut {
+  return { kind: 'wait', machine: null, input: {}, goal };
+}
+
+export const isUnlock = ({ kind, machine }: WayOut): boolean => machine === null && kind !== 'wait';
 
 export function buildAbandonment(machine: WayOut['machine']): WayOut {
   const goal = 'leave the members as they are and release the lock';
@@ -120,9 +122,10 @@ export function buildResumeInput({ pausesBetweenHops }: Pick<LockRecord, 'pauses
 
 /** Returns sentences, without the last full stop. */
 export function formatWays(ways: readonly WayOut[], canRedrive = false): string {
-  const sentences = ways.flatMap(({ machine, input, goal, remark = [], isSameAsRedrive }) => {
+  const sentences = ways.flatMap(({ kind, machine, input, goal, remark = [], isSameAsRedrive }) => {
     const redrive = canRedrive && isSameAsRedrive ? ', or choose Redrive in its execution' : '';
-    const action = machine === null ? 'run the command unlock' : `start ${machine} with ${formatInput(input)}`;
+    const command = kind === 'wait' ? 'status' : 'unlock';
+    const action = machine === null ? `run the command ${command}` : `start ${machine} with ${formatInput(input)}`;
     return [`To ${goal}, ${action}${redrive}`, remark].flat();
   });
   return sentences.join('. ');

@@ -1,7 +1,6 @@
 /** Lists the ways out of a halt. Its cause, `status`, the commands, the refusals and the page only format them. Pure. */
 
-import { blocksJoining, isMixed } from '#model/record/adoption.ts';
-import { listWaysOfAdoption, selectAdoption } from '../../adoption/decide/waysOfAdoption.ts';
+import { listWaysOfAdoption } from '../../adoption/decide/waysOfAdoption.ts';
 import { listWaysOfRecovery, planRecoveryAgain } from '../../recovery/decide/waysOfRecovery.ts';
 import { isUnfinished } from '../../regions/decide/regionChange.ts';
 import { placeMembers } from '../../regions/decide/regionLayout.ts';
@@ -9,17 +8,18 @@ import { describePlaces } from '../../regions/decide/summaries.ts';
 import { listWaysOfRotation } from '../../rotation/decide/waysOfRotation.ts';
 import { listWaysOfAuthorityRotation, listWaysOfTlsMigration } from '../../tls/decide/waysOfTls.ts';
 import { listRevivingWays, listWaysOfUpgrade } from '../../upgrade/decide/waysOfUpgrade.ts';
-import { isMajorityLost, listLeaderless } from './lostQuorum.ts';
-import { foreignNames, listVoters } from './memberReports.ts';
-import { isRecoveryRefused, listWaysOfSilence } from './silence.ts';
+import { assessCluster, type SeenCluster, toSeenCluster } from './clusterPicture.ts';
+import { buildWaitForRegions, isRecoveryRefused, listWaysOfSilence } from './silence.ts';
 import {
   buildAbandonment,
   buildUnlock,
   type HaltFacts,
   type HaltingMachine,
+  isUnlock,
   type Silence,
   type WayOut,
 } from './wayOut.ts';
+import { listWaysToRecovery } from './waysToQuorum.ts';
 
 type ListWays = (facts: HaltFacts) => readonly WayOut[];
 
@@ -35,88 +35,54 @@ const waysByMachine: Readonly<Record<string, ListWays>> = {
 
 /** Returns at least one way, the best first. */
 export function listWaysOut(facts: HaltFacts): readonly WayOut[] {
-  const ways = facts.silence === undefined ? listWaysOfHolder(facts) : listWaysWithoutRegion(facts, facts.silence);
-  // A recovery cannot stop the voters that it does not reach, and would leave two clusters.
-  return withUnlockForReturn(facts.mayServeUnseen ? ways.filter(({ kind }) => kind !== 'recover') : ways, facts);
+  const { lock, adoption, silence } = facts;
+  const seen = { ...(facts.seen ?? toSeenCluster(facts.reports)), lock, adoption };
+  const ways = silence === undefined ? listWaysOfHolder(facts, seen) : listWaysWithoutRegion(facts, seen, silence);
+  return withUnlockForReturn(ways, facts);
 }
 
 /** The return from a crashing patch keeps every write, but cannot take over the lock of another operation. */
 function withUnlockForReturn(ways: readonly WayOut[], { lock, returnsTo }: HaltFacts): readonly WayOut[] {
   if (returnsTo === undefined || lock.purpose === 'RollingUpgrade' || lock.purpose === 'RecoverCluster') return ways;
   const unlock = buildUnlock(`let the crashing members return to etcd ${returnsTo} afterwards`);
-  return [unlock, ...ways.filter(({ machine }) => machine !== null)];
+  return [unlock, ...ways.filter((way) => !isUnlock(way))];
 }
 
-function listWaysOfHolder(facts: HaltFacts): readonly WayOut[] {
+function listWaysOfHolder(facts: HaltFacts, seen: SeenCluster): readonly WayOut[] {
   const { purpose = '' } = facts.lock;
+  const own = waysByMachine[purpose]?.(facts) ?? [buildUnlock('release the lock')];
+  const { judgeRecovery, voters } = assessCluster(seen);
+  // A recovery cannot stop the voters that it does not reach, and would leave two clusters.
+  const safe = judgeRecovery() === 'unsafe' ? own.filter(({ kind }) => kind !== 'recover') : own;
+  const toRecovery = listWaysToRecovery(seen);
   // A recovery stops the members itself.
-  if (purpose !== 'RecoverCluster' && hasLostQuorum(facts)) return [...listRevivingWays(facts), recovery];
-  return waysByMachine[purpose]?.(facts) ?? [buildUnlock('release the lock')];
+  if (purpose === 'RecoverCluster' || toRecovery.length === 0) return safe;
+  // Any step restarts a sole member.
+  const canContinue = voters.length === 1 && voters[0]?.state === 'down';
+  return [...(canContinue ? own.filter(({ kind }) => kind !== 'recover') : listRevivingWays(facts)), ...toRecovery];
 }
 
 /** No operation can continue or go back while a region is silent, except for a recovery that gives it up. */
-function listWaysWithoutRegion(facts: HaltFacts, silence: Silence): readonly WayOut[] {
+function listWaysWithoutRegion(facts: HaltFacts, seen: SeenCluster, silence: Silence): readonly WayOut[] {
   const { purpose = '' } = facts.lock;
   const [giveUpRegion, ...alsoSilent] = silence.regions;
-  if (purpose === 'RecoverCluster')
-    return listWaysOfRecovery(facts).flatMap((way) => {
-      if (way.machine === null) return way;
-      if (isRecoveryRefused(silence) || alsoSilent.length > 0) return [];
+  const wait = { ...buildWaitForRegions(silence.regions), remark: 'The operation can then continue' };
+  if (purpose === 'RecoverCluster') {
+    const ways = listWaysOfRecovery(facts).flatMap((way) => {
+      if (isUnlock(way)) return way;
+      if (isRecoveryRefused(seen, silence) || alsoSilent.length > 0) return [];
       // Only the plan reads the audit trail, which can show a quorum there.
       const planned = planRecoveryAgain({ ...way.input, giveUpRegion });
       return { ...planned, goal: `give up ${giveUpRegion}, and ${planned.goal}` };
     });
-  const [way] = listWaysOfSilence(silence);
+    return [wait, ...ways];
+  }
+  const [, way] = listWaysOfSilence(seen, silence);
   // A recovery takes the lock over.
-  if (way?.kind === 'recover' && !facts.mayServeUnseen) return [way];
-  const goal =
-    way?.kind === 'abandon' ? `release the lock, so that you can give up ${giveUpRegion}` : 'release the lock';
+  if (way?.kind === 'recover') return [wait, way];
+  const goal = way === undefined ? 'release the lock' : `release the lock, so that you can give up ${giveUpRegion}`;
   const hasAbandonment = purpose in waysByMachine && purpose !== 'RotateInstances';
-  const ending = hasAbandonment ? { ...buildAbandonment(purpose as HaltingMachine), goal } : buildUnlock(goal);
-  return [
-    { ...ending, remark: `If you wait for ${silence.regions.join(' and ')}, the operation can continue instead` },
-  ];
-}
-
-const recovery: WayOut = {
-  kind: 'recover',
-  machine: 'RecoverCluster',
-  input: { dryRun: true },
-  goal: 'plan a recovery of the quorum, unless the missing members can start again',
-};
-
-/** An election is no lost quorum, and nothing is known if no agent answers. */
-function hasLostQuorum(facts: HaltFacts): boolean {
-  if (facts.mayServeUnseen) return false;
-  // Before the instances join, and in a rollback, the quorum is that of the old cluster.
-  if (blocksJoining(selectAdoption(facts))) return false;
-  const {
-    lock: { instances = [] },
-    reports,
-  } = facts;
-  const absent = instances.filter((id) => reports.every(({ instanceId }) => instanceId !== id));
-  // Without a quorum, the list of voters can be missing. A sole member is restarted by any step.
-  const crashing = reports
-    .filter(({ description }) => description?.phase === 'crashLooping' && instances.length > 1)
-    .map(({ instanceId }) => instanceId);
-  // Once a member answers that it cannot serve, every voter counts as lost unless it runs.
-  const lost = [...absent, ...crashing, ...listOwnVoters(facts), ...listAwaitedInstances(facts)];
-  return isMajorityLost(reports, lost, instances);
-}
-
-/** Returns the instances without a known etcd process if a restarted member waits for them. It lists no voters. */
-function listAwaitedInstances({ reports }: HaltFacts): readonly string[] {
-  if (listLeaderless(reports).length === 0) return [];
-  return reports.filter(({ description }) => description?.etcd.pid == null).map(({ instanceId }) => instanceId);
-}
-
-/** A foreign member has no agent, so its missing report shows nothing. */
-function listOwnVoters(facts: HaltFacts): readonly string[] {
-  const { reports } = facts;
-  const voters = listVoters(reports).filter((name) => !foreignNames(reports).includes(name));
-  if (!isMixed(selectAdoption(facts))) return voters;
-  // Without a leader, no agent reports the old members as foreign.
-  return voters.filter((name) => reports.some(({ instanceId }) => instanceId === name));
+  return [wait, hasAbandonment ? { ...buildAbandonment(purpose as HaltingMachine), goal } : buildUnlock(goal)];
 }
 
 function listWaysOfRegionChange({ lock, regionChange }: HaltFacts): readonly WayOut[] {

@@ -61,7 +61,7 @@ test('status warns first and explains the crashes then, and the members hold all
     (await cluster.members()).every(({ status }) => status?.phase === 'crashLooping'),
   );
   const [problem] = await problemsNow(cluster);
-  expect(problem).toEqual({ heading: 'log-too-large', text: expect.stringContaining('etcd-appliance recover') });
+  expect(problem).toEqual({ heading: 'log-too-large', text: expect.stringContaining('terminate no instance') });
   for (const { instanceId } of await cluster.members()) expect(setAsideBy(cluster, instanceId)).toEqual([]);
 
   await deployCluster(

@@ -48,8 +48,9 @@ const awaitNoProblem = () =>
 async function giveUpAsAdvised(region: string, apis: 'fail' | 'hang'): Promise<void> {
   bringBack = await darkenRegion(cluster, region, apis);
   const { input } = await eventually('advice', async () => listAdvisedStarts((await readProblems()).join('\n'))[0]);
-  expect(input).toMatchObject({ leaveRegion: region, giveUp: true });
-  givenUp = await readReport(changeRegions(cluster, input));
+  expect(input).toMatchObject({ leaveRegion: region, giveUp: true, dryRun: true });
+  await succeeds(changeRegions(cluster, input));
+  givenUp = await readReport(changeRegions(cluster, { ...input, dryRun: false }));
   await awaitNoProblem();
 }
 
@@ -143,11 +144,14 @@ test('1 + 3 + 3 gives up a region while the other far one has the surplus member
   await setCapacity(second, 4);
   await within(180_000, 'the surplus member', async () => (await membersByRegion(cluster))[1]?.length === 4);
   await darkenRegion(cluster, third, 'fail');
-  const advice = await eventually('advice', async () => (await readProblems()).find((text) => /giveUp/.test(text)));
+  const advice = await eventually('advice', async () =>
+    (await readProblems()).find((text) => /prepare to give up/.test(text)),
+  );
   const [, region = '', capacity] = /lower the desired capacity .* in (\S+) to (\d)/.exec(advice) ?? [];
   expect(region).toBe(second);
   await setCapacity(region, Number(capacity));
   await within(180_000, 'three members', async () => (await membersByRegion(cluster))[1]?.length === 3);
-  await succeeds(changeRegions(cluster, listAdvisedStarts(advice)[0]?.input ?? {}));
+  const { input } = await eventually('advice', async () => listAdvisedStarts((await readProblems()).join('\n'))[0]);
+  await succeeds(changeRegions(cluster, { ...input, dryRun: false }));
   await expectPlaced(cluster, [4, 3, 0]);
 });

@@ -35,7 +35,7 @@ async function deployOneRegion(): Promise<void> {
 }
 
 test('a deployment without the region is refused, and names it', async () => {
-  await expect(deployOneRegion()).rejects.toThrow(new RegExp(`${away} does not answer.*give it up`));
+  await expect(deployOneRegion()).rejects.toThrow(new RegExp(`${away} does not answer.*#region-not-answering`));
 });
 
 test('the command that status prints gives up the region', async () => {

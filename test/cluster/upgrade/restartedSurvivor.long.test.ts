@@ -1,6 +1,6 @@
 /** Real etcd restarts without a quorum, and then answers nothing. The simulation's `lostQuorum` checks the time. */
 import { expect, test } from '@jest/globals';
-import { problemsOf } from '../../../infra/cli/status/problems.ts';
+import { findWaysOut } from '../../../infra/cli/status/halt.ts';
 import { leaveRestartedSurvivor, minuteMs, to } from '../../simulation/losses/support.ts';
 import { createCluster } from '../maintenance/maintainedCluster.ts';
 import { eventually } from '../support/cluster.ts';
@@ -17,7 +17,9 @@ test('an upgrade halts before AWS notices two dead hosts, and the status names i
     leaveRestartedSurvivor(cluster, members, { noticedAfterMs: 60 * minuteMs }),
   );
   await eventually('the advice to stop the upgrade', async () =>
-    problemsOf(await readStatusHere(cluster)).some(({ text }) => text.includes(`stop the execution ${execution}`)),
+    findWaysOut(await readStatusHere(cluster)).some(({ remark }) =>
+      remark?.includes(`stop the execution ${execution}`),
+    ),
   );
   expect((await cluster.ended(execution)).cause).toMatch(/no quorum.*RecoverCluster/);
 });

@@ -1,8 +1,10 @@
 /** The cluster and the faults of the tests in this folder. */
 
 import { latestPatch } from '#model/versions/minors.ts';
+import { findWaysOut } from '../../../infra/cli/status/halt.ts';
 import { problemsOf } from '../../../infra/cli/status/problems.ts';
 import { warningsOf } from '../../../infra/cli/status/warnings.ts';
+import { formatWays } from '../../../tasks/shared/decide/wayOut.ts';
 import { createCluster, patching } from '../../cluster/maintenance/maintainedCluster.ts';
 import { createAlarms, gated } from '../../cluster/support/alarmGate.ts';
 import { statusOf, type TestCluster, type TestClusterOptions } from '../../cluster/support/cluster.ts';
@@ -38,8 +40,9 @@ export const lose = ({ localAws }: TestCluster, instanceId: string): Promise<voi
   localAws.services.ec2.lose(instanceId);
 export const losses = { 'dead host': freeze, 'terminated instance': lose };
 
-/** Returns the problems and warnings of the status. As `readStatusHere`, for one cluster in a file. */
+/** Returns the problems, the warnings and the ways out of the status. As `readStatusHere`, for one cluster in a file. */
 export async function readFindings(cluster: TestCluster): Promise<string> {
   const facts = await readStatusHere(cluster);
-  return [...problemsOf(facts), ...warningsOf(facts)].map(({ text }) => text).join('\n');
+  const texts = [...problemsOf(facts), ...warningsOf(facts)].map(({ text }) => text);
+  return [...texts, formatWays(findWaysOut(facts))].filter(Boolean).join('\n');
 }

@@ -42,7 +42,7 @@ test('a recovered cluster that loses its second member before its start is advis
   await cluster.ended(recovery);
   await sleep(2 * minuteMs);
 
-  expect(await readFindings(cluster)).toMatch(new RegExp(`permanently lost: ${second}.*RecoverCluster`));
+  expect(await readFindings(cluster)).toMatch(new RegExp(`permanently lost: ${second}.*RecoverCluster`, 's'));
   await recovered(cluster);
   await settled(cluster, 3, 10 * minuteMs);
 });

@@ -30,9 +30,9 @@ export async function readProblems({ cluster, watch }: Scene): Promise<string> {
   return texts.join('\n');
 }
 
-/** @throws Error unless a failure names the region, the state of the cluster without it, and the choice */
+/** @throws Error unless a failure names the region, the state of the cluster without it, and where the ways out are */
 export function expectChoice(failure: string | null): void {
-  assert.match(failure ?? 'it has succeeded', new RegExp(`Without ${farRegion}, .*Wait for the region, or give it up`));
+  assert.match(failure ?? 'it has succeeded', new RegExp(`Without ${farRegion}, .*Run status`));
 }
 
 export class AdviceFailed extends Error {}

@@ -28,7 +28,7 @@ function failIn(failing: string, error: string): void {
 
 test.each([second, third])('a failure names the silent %s, which is not needed once it is given up', async (silent) => {
   failIn(silent, 'TimeoutError');
-  await expect(readGroups()).rejects.toThrow(new RegExp(`^${silent} does not answer.*give it up`));
+  await expect(readGroups()).rejects.toThrow(new RegExp(`^${silent} does not answer.*#region-not-answering`));
   answer(recordWith({ 'given-up': { regions: [silent] } }));
   expect((await readGroups()).map(({ region }) => region)).toEqual([home, silent === second ? third : second]);
 });
@@ -99,14 +99,16 @@ test.each([{ action: 'resume' }, { addRegion: second, homeMembers: 2, secondMemb
 );
 
 test.each([
-  ['TimeoutError', [third]],
-  ['AccessDenied', undefined],
-])('if no agent of a region answers, and its EC2 fails with %s, a halt names %j as silent', async (error, silent) => {
+  ['TimeoutError', 'InvalidInstanceId', [third]],
+  ['AccessDenied', 'TimeoutError', [third]],
+  ['AccessDenied', 'InvalidInstanceId', undefined],
+])('if EC2 of a region fails with %s, and Run Command with %s, a halt names %j as silent', async (ec2, ssm, silent) => {
   answer({
+    ...recordWith({ settings: { regions: [home, second, third].map((region) => ({ region, members: 1 })) } }),
     DescribeAutoScalingGroups: (_: object, region: string) =>
       region === third ? groupWith(1, { InstanceId: 'i-3', LifecycleState: 'InService' }) : groupWith(0),
-    DescribeInstances: (_: object, region: string) => (region === third ? awsError(error) : {}),
-    SendCommand: awsError('TimeoutError'),
+    DescribeInstances: (_: object, region: string) => (region === third ? awsError(ec2) : {}),
+    SendCommand: awsError(ssm),
   });
   const { silence } = await readHaltFacts(partly({ purpose: 'RollingUpgrade', token: 1 }), 'explanation');
   expect(silence?.regions).toEqual(silent);

@@ -20,7 +20,7 @@ describe('a quorum is permanently lost', () => {
 
   test('once EC2 reports most of the listed members as terminated', () => {
     expect(findPermanentQuorumLoss(['i-1', 'i-2', 'i-3'], [gone('i-3'), gone('i-2')])).toEqual({
-      text: 'the quorum is permanently lost: i-2, i-3 are terminated. Start the state machine RecoverCluster, first with {"dryRun": true}',
+      text: 'the quorum is permanently lost: i-2, i-3 are terminated',
       heading: 'quorum-permanently-lost',
     });
     expect(findPermanentQuorumLoss(['i-1', 'i-2', 'i-3', 'i-9'], [gone('i-2'), gone('i-3'), silent])).not.toBeNull();

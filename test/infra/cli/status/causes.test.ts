@@ -39,8 +39,12 @@ test.each<[string, Partial<Description>, readonly string[]]>([
   ['NOSPACE', ill('alarm:NOSPACE'), ['no-space']],
   ['CORRUPT', ill('alarm:CORRUPT'), ['data-marked-as-corrupt']],
   ['a rejected agent', ill('authRejected'), ['agents-without-etcd-user']],
-  ['no leader', { ...ill('noLeader'), member: null }, ['no-leader']],
-  ['ended certificates', { ...ill('tlsFailed'), member: null, problems: [ended] }, ['certificates-not-renewed']],
+  ['no leader', { ...ill('noLeader'), member: null, answersReads: false, seesNoLeader: true }, ['no-leader']],
+  [
+    'ended certificates',
+    { ...ill('tlsFailed'), member: null, answersReads: false, problems: [ended] },
+    ['certificates-not-renewed'],
+  ],
   ['another reason with misleading words', ill('other', 'auth is on, alarm NOSPACE'), ['member-not-healthy']],
 ])('%s is diagnosed by its code', (_, reported, headings) => {
   expect(headingsOf(reported)).toEqual(headings);

@@ -33,21 +33,26 @@ const haltedRotation = {
   holderEnded: true,
 };
 const region = 'eu-central-1';
-const withoutRegion = (mayBeQuorum: boolean): Partial<StatusFacts> => ({
+/** @param farMembers beside the three at home */
+const withoutRegion = (farMembers: number): Partial<StatusFacts> => ({
+  regions: [
+    { region: 'eu-west-1', members: 3 },
+    { region, members: farMembers },
+  ],
   silent: [partly({ region, reason: 'no response' })],
-  silence: { regions: [region], spareVoters: null, mayBeQuorum, repairable: ['i-00000003'], homeMembers: 5 },
+  silence: { regions: [region], homeMembers: 5 },
 });
 
 test.each<[number, string, Partial<StatusFacts>, object | undefined]>([
   [1, 'just after the upgrade', {}, { to: from }],
   [1, 'long after the upgrade', longAgo, undefined],
   [2, 'long after the upgrade', longAgo, { to: from }],
-  [3, 'while a region is silent', withoutRegion(false), { giveUpRegion: region, dryRun: true }],
-  [3, 'while a silent region may be the quorum', withoutRegion(true), undefined],
+  [3, 'while a region is silent', withoutRegion(2), { giveUpRegion: region, dryRun: true }],
+  [3, 'while a silent region may be the quorum', withoutRegion(4), undefined],
 ])('if %i members crash %s, the problems and the ways out begin with the same input', (count, _, changes, input) => {
   const facts = letCrash(count, changes);
   const [advised] = problemsOf(facts).flatMap(({ text }) => listAdvisedStarts(text));
-  expect([advised?.input, findWaysOut(facts)[0]?.input]).toEqual([input, input]);
+  expect([advised?.input, findWaysOut(facts).find(({ kind }) => kind !== 'wait')?.input]).toEqual([input, input]);
 });
 
 test.each([1, 3])(
@@ -55,7 +60,10 @@ test.each([1, 3])(
   (count) => {
     const facts = letCrash(count, haltedRotation);
     expect(problemsOf(facts)[0]?.text).toMatch(/unlock.*RollingUpgrade/);
-    expect(findWaysOut(facts).map(({ machine }) => machine)).toEqual([null, 'RotateInstances']);
+    expect(findWaysOut(facts).map(({ machine }) => machine)).toEqual([
+      null,
+      count === 1 ? 'RotateInstances' : 'RecoverCluster',
+    ]);
   },
 );
 

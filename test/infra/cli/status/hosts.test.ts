@@ -74,7 +74,7 @@ test.each<[string, StatusFacts, string, RegExp]>([
     needed,
     /start-instances --instance-ids i-00000002 --region/,
   ],
-  ['all shutting down', withInstances(all({ ...inHook, state: 'shutting-down' })), needed, /RecoverCluster/],
+  ['all shutting down', withInstances(all({ ...inHook, state: 'shutting-down' })), needed, /cannot be undone/],
   ['one stopped', withInstances(third(stopped)), down, /stopped.*Wait/],
   ['one dead', withInstances(third(inHook)), down, /does not answer.*Wait/],
   [

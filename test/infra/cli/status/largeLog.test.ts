@@ -18,7 +18,7 @@ const describeAll = (members: readonly Partly<Description>[]) =>
   );
 const warn = (...members: Partly<Description>[]) =>
   warnOfLargeLog(partly({ group: { instances: describeAll(members).map((agent) => ({ agent })) } }));
-const judge = (...members: Partly<Description>[]) => ofLargeLogs(describeAll(members));
+const judge = (...members: Partly<Description>[]) => ofLargeLogs(describeAll(members), 'needless');
 const crashing = { ...logOf(1_500), ...killedAt(1_900) };
 
 test('a growing log gets a warning with the setting while it still fits', () => {
@@ -31,11 +31,11 @@ test('a bounded log gets one only beyond its bound, without that advice', () => 
   expect(warn(logOf(640, true))).toMatchObject([{ text: expect.not.stringContaining('boundLog') }]);
 });
 
-test('members that cannot load their log are led to a recovery only without a quorum', () => {
-  expect(judge(crashing, crashing, {})).toEqual([
-    { heading: 'log-too-large', text: expect.stringMatching(/i-1, i-2.*"boundLog".* recover/) },
+test('members that cannot load their log are replaced only while the others are a quorum', () => {
+  expect(ofLargeLogs(describeAll([crashing, crashing, {}]), 'lastResort')).toEqual([
+    { heading: 'log-too-large', text: expect.stringMatching(/i-1, i-2.*"boundLog".* terminate no instance/) },
   ]);
-  expect(judge(crashing, {}, {})).toMatchObject([{ text: expect.not.stringContaining('recover') }]);
+  expect(judge(crashing, {}, {})).toMatchObject([{ text: expect.stringContaining('terminate one such instance') }]);
   expect(warn(crashing, logOf(1_500))).toEqual([]);
 });
 

@@ -131,7 +131,12 @@ const unreachable = (number: number) =>
   instance(number, { agent: null, unreachable: `Systems Manager does not answer for i-0000000${number}` });
 const waiting = [4, 5].map((number) =>
   instance(number, {
-    agent: agent(number, { phase: 'awaitingJoin', reason: 'no member answers a linearizable read', member: null }),
+    agent: agent(number, {
+      answersReads: false,
+      phase: 'awaitingJoin',
+      reason: 'no member answers a linearizable read',
+      member: null,
+    }),
   }),
 );
 
@@ -195,7 +200,7 @@ const cases: readonly (readonly [string, Partial<StatusFacts>, Readonly<Record<s
         ...waiting,
       ],
     }),
-    { 'quorum-permanently-lost': /Start the state machine RecoverCluster/ },
+    { 'quorum-permanently-lost': /are terminated/ },
   ],
   [
     'a problem that all members report',
@@ -310,15 +315,24 @@ const cases: readonly (readonly [string, Partial<StatusFacts>, Readonly<Record<s
   ],
   [
     'two of three lost',
-    group({ instances: [instance(1), instance(2, { agent: agent(2, unhealthy({ other: 'x' })) })] }),
+    group({
+      instances: [
+        instance(1, { agent: agent(1, { answersReads: false }) }),
+        instance(2, { agent: agent(2, { ...unhealthy({ other: 'x' }), etcd: { ...agent(2).etcd, pid: null } }) }),
+      ],
+    }),
     {
       'dead-member': /i-00000003/,
-      'quorum-at-risk': /1 of 3 voters are healthy: the quorum is lost/,
+      'quorum-at-risk': /0 of 3 voters are healthy: the quorum is lost/,
       'member-not-healthy': /i-00000002/,
       'instances-missing': /2 of 3 instances/,
     },
   ],
-  ['no leader', all(() => ({ member: leaderless, seesNoLeader: true })), { 'no-leader': /there is no leader/ }],
+  [
+    'no leader',
+    all(() => ({ member: leaderless, seesNoLeader: true, answersReads: false })),
+    { 'no-leader': /there is no leader/ },
+  ],
   ['two clusters', withAgent(3, { member: { ...member, clusterId: 'd' } }), { 'members-disagree': /c, d/ }],
   [
     'a member with another version',

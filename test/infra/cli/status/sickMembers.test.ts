@@ -2,6 +2,7 @@
 import { expect, test } from '@jest/globals';
 import type { Diagnosis } from '#model/rules/diagnosis.ts';
 import type { Description } from '../../../../agent/protocol.ts';
+import { findWaysOut } from '../../../../infra/cli/status/halt.ts';
 import { problemsOf } from '../../../../infra/cli/status/problems.ts';
 import { statusText } from '../../../../infra/cli/status/text.ts';
 import { warningsOf } from '../../../../infra/cli/status/warnings.ts';
@@ -41,7 +42,10 @@ test('timeouts alone name no disk, and prove no loss of the quorum', () => {
 });
 
 test('the quorum is lost if most members hang', () => {
-  const { headings, text } = statusWith({}, failing({ condition: 'hung', cause: 'stopped' }));
+  const { headings, text } = statusWith(
+    failing({ condition: 'unknown' }),
+    failing({ condition: 'hung', cause: 'stopped' }),
+  );
   expect(headings).toContain('member-hung');
   expect(text).toContain('healthy: the quorum is lost');
 });
@@ -55,6 +59,6 @@ test('a slow member that passes its health check is only a warning', () => {
 test('a recovery is advised only if the damaged members leave no quorum', () => {
   const damaged = failing({ condition: 'damaged' }, { member: null });
   const leaderless = failing({ condition: 'unknown' }, { member: null, seesNoLeader: true });
-  expect(statusWith(leaderless, damaged).text).toContain('recover --dry-run');
-  expect(statusWith(damaged, leaderless).text).not.toContain('recover --dry-run');
+  expect(findWaysOut(statusWith(leaderless, damaged).facts)).toMatchObject([{ kind: 'recover' }]);
+  expect(findWaysOut(statusWith(damaged, leaderless).facts)).toMatchObject([{ kind: 'wait' }]);
 });

@@ -23,7 +23,7 @@ const views: Record<string, (facts: StatusFacts) => StatusFacts> = {
     return {
       ...seeOnlyHome(facts),
       silent: regions.map((region) => ({ region, reason: 'timeout', isUnreachable: true })),
-      silence: { regions, spareVoters: null, mayBeQuorum: true, repairable: [], homeMembers: 3 },
+      silence: { regions, homeMembers: 3 },
     };
   },
   'their agents are not reached': (facts) =>
@@ -81,7 +81,7 @@ describe.each([[[1, 1, 1]], [[2, 2, 1]], [[3, 2, 2]], [[2, 3]]])('in %j', (layou
 
 test('a recovery is still advised if the unseen voters are no quorum', () => {
   const lost = changeInstances(inRegions([3, 2]), (one) =>
-    isAtHome(one) ? reporting({ problems: [lostQuorum] })(one) : one,
+    isAtHome(one) && one.instanceId !== 'i-00000001' ? { ...one, agent: null, isTerminated: true } : reporting({})(one),
   );
   expect(readText(views['their agents are not reached']?.(lost) ?? lost)).toMatch(recovery);
 });

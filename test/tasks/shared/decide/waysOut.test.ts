@@ -6,6 +6,7 @@ import { formatCommand } from '../../../../infra/cli/operations/advice.ts';
 import { requestOf } from '../../../../infra/cli/operations/request.ts';
 import { describeHalt } from '../../../../infra/cli/status/halt.ts';
 import { type MemberSurvey, toReports } from '../../../../tasks/shared/decide/clusterFacts.ts';
+import { toSeenCluster } from '../../../../tasks/shared/decide/clusterPicture.ts';
 import { summarizeHalt } from '../../../../tasks/shared/decide/haltSummary.ts';
 import { formatWays, type HaltFacts } from '../../../../tasks/shared/decide/wayOut.ts';
 import { listWaysOut } from '../../../../tasks/shared/decide/waysOut.ts';
@@ -103,7 +104,7 @@ test.each<[string, string, string, Changes]>([
   [minor, 'nll', 'dryRun', alarm],
   [minor, 'cco', 'rollBack, dryRun', {}],
   [patch, 'ccc', 'rollBack, dryRun', {}],
-  [patch, 'c', 'rollBack, resume, abandon', {}],
+  [patch, 'c', 'rollBack, resume, abandon, dryRun', {}],
   [minor, 'ccc', 'dryRun', {}],
   [minor, 'ccn', 'dryRun', {}],
   [patch, 'ccs', 'rollBack, dryRun', {}],
@@ -196,8 +197,9 @@ test.each(['RollingUpgrade', 'RotateInstances', 'MultiregionMigration'])(
     const facts = halt(minor, 'oss', { lock: { purpose } });
     const listKinds = (more: object) => listWaysOut({ ...facts, ...more }).map(({ kind }) => kind);
     expect(listKinds({})).toContain('recover');
-    expect(listKinds({ mayServeUnseen: true })).not.toContain('recover');
-    expect(listKinds({ mayServeUnseen: true })).toContain('abandon');
+    const seen = { ...toSeenCluster(facts.reports), regions: 'unknown' };
+    expect(listKinds({ seen })).not.toContain('recover');
+    expect(listKinds({ seen })).toContain('abandon');
   },
 );
 
