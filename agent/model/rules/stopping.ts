@@ -75,7 +75,7 @@ const purposes = {
   /** A stopped member still counts for the quorum that commits its removal. If it may not stop, it is removed first. */
   removal: { checks: [whyQuorumNeedsIt] },
   /** The only purpose that bypasses the supervisor, which must see a real failure. */
-  drill: { checks: [whyNotAtFullStrength, whyNotLeading] },
+  drill: { checks: [whyNotAtFullStrength, whyNotLeading, whyQuorumNeedsIt] },
   /** The others commit without this member (minority.ts), which cannot query them. */
   cutOff: { checks: [] },
   /** These three are sick (shedding.ts), and may still vote. Differing data is no obstacle: they serve no client anyway. */

@@ -34,6 +34,11 @@ test.each(['settings', 'defragmentation'] as const)('a restart for %s needs a vo
   expect(whyNotStop(purpose, { ...healthy, members: [knownMember('a')] })).toBeNull();
 });
 
+test('a drill spares a leader through which the others serve', () => {
+  const others = [knownMember('b', { unconnectedPeers: ['id-c'] }), knownMember('c', { unconnectedPeers: ['id-b'] })];
+  expect(whyNotStop('drill', { ...healthy, members: [knownMember('a'), ...others] })).toMatch(/between b and c/);
+});
+
 test.each(['operationStep', 'settings', 'defragmentation'] as const)(
   'a restart for %s waits while the other voters are no quorum without a broken link',
   (purpose) => {
