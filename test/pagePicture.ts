@@ -13,7 +13,7 @@ import { findChromium } from './chromium.ts';
 
 const project = join(import.meta.dirname, '..');
 const picture = join(project, 'docs/page.png');
-const [from, to] = [latestPatch('3.5'), latestPatch('3.6')];
+const [from, to] = [latestPatch('3.6'), latestPatch('3.7')];
 const timeoutMs = 600_000;
 
 function run(program: string, ...args: readonly string[]): ChildProcess {
@@ -43,13 +43,12 @@ async function takePicture(executablePath: string, folder: string): Promise<void
   const browser = await chromium.launch({ executablePath, args: ['--no-sandbox'] });
   const upgrade = run('infra/cli/main.ts', 'upgrade', '--to', to, '--data', folder);
   try {
-    const page = await browser.newPage({ viewport: { width: 1280, height: 800 } });
+    const page = await browser.newPage({ viewport: { width: 1366, height: 657 } });
     page.setDefaultTimeout(timeoutMs);
     await page.goto(localPage(folder).href);
     await page.getByRole('button', { name: 'Upgrade member 2 of 3: running' }).waitFor();
-    await page.locator('.strip', { hasText: to }).waitFor();
-    await page.locator('.answers', { hasText: 'member 2 of 3' }).waitFor();
-    await page.evaluate('scrollTo(0, 0)');
+    await page.locator('.member', { hasText: to }).waitFor();
+    await page.locator('.changed', { hasText: 'member 2 of 3' }).waitFor();
     await page.screenshot({ path: picture, animations: 'disabled' });
   } finally {
     await stop(upgrade);

@@ -38,7 +38,7 @@ Each section below has an example input. An invalid input fails with \`InvalidIn
 
 const graphs = `## How to read the graphs
 
-A blue box is a step, and a yellow hexagon is a choice. An execution succeeds in a green box, and fails in a red octagon. A dashed frame repeats its steps, for example for each member. A dashed arrow is the path after an error: it is drawn once, from the first step that has it.
+A blue box is a step, and a yellow hexagon is a choice. An execution succeeds in a green box, and fails in a red octagon. A dashed frame repeats its steps, for example for each member. A dashed arrow is the path after an error: it is drawn once, from the first step that has it. The states that only an error leads to are faint.
 
 The graphs are those of three members in one region. ClusterBootstrap has more steps with \`regions\` or \`restoreFrom\`.`;
 

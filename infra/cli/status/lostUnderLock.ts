@@ -1,6 +1,5 @@
 /** Says what happens to a member that was lost while an operation holds the lock. Pure. */
 
-import type { Heading } from '#model/reports/headings.ts';
 import { regionOfZone } from '#model/rules/regions.ts';
 import { replacesLostMembers } from '../../../tasks/shared/decide/haltSummary.ts';
 import { describeLost, mayPlanAgain } from '../../../tasks/shared/decide/strength.ts';
@@ -61,10 +60,3 @@ export function warnOfLoss(facts: StatusFacts): readonly Warning[] {
   const text = `${what}, which waits for full strength and then plans again. To end that wait, stop the execution ${lock.holder}`;
   return mayPlanAgain(lock) ? [{ text, page }] : [];
 }
-
-export const quorumHeadings: readonly Heading[] = [
-  'quorum-permanently-lost',
-  'quorum-needs-instances',
-  'all-members-lost',
-  'no-leader',
-];

@@ -1,8 +1,19 @@
 /** The page's JSON API: one table of routes, which `GET /api` prints. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { EventStream } from './events.ts';
-import { execution, executions, graphSvg, history, redrive, start, stateMachines, stop, visits } from './executions.ts';
-import { clusterHealth } from './health.ts';
+import {
+  execution,
+  executions,
+  graphSvg,
+  history,
+  redrive,
+  start,
+  stateMachines,
+  steps,
+  stop,
+  visits,
+} from './executions.ts';
+import { clusterHealth, withClientCuts } from './health.ts';
 import { linksView, setLink } from './links.ts';
 import { foreignView } from './members.ts';
 import { Refused, readBody, send, sendJson } from './reply.ts';
@@ -68,6 +79,12 @@ const routes: readonly Route[] = [
   },
   {
     method: 'GET',
+    path: '/api/executions/ARN/steps',
+    says: 'an execution as a short list of steps, with one for each member that it changes',
+    answer: async ({ source, response, arn }) => sendJson(response, { steps: await steps(source, arn) }),
+  },
+  {
+    method: 'GET',
     path: '/api/executions/ARN/history',
     says: 'the history events of an execution; with ?state=NAME the visits of one state with input, output and events',
     query: ['state'],
@@ -104,6 +121,12 @@ const routes: readonly Route[] = [
     path: '/api/members',
     says: 'the health and upkeep of the cluster (lock, DNS, housekeeping), and its members with version, role, health and database',
     answer: async ({ source, response }) => sendJson(response, await membersView(source)),
+  },
+  {
+    method: 'GET',
+    path: '/api/releases',
+    says: 'the releases of etcd that this machine has or can build, oldest first',
+    answer: ({ source, response }) => sendJson(response, { releases: source.releases() }),
   },
   {
     method: 'GET',
@@ -160,9 +183,9 @@ export async function answer(
 
 export async function membersView(source: PageSource): Promise<MembersView> {
   const own = await source.members();
-  const upkeep = await source.upkeep();
+  const upkeep = withClientCuts(await source.upkeep(), own, source.links.all());
   const members = [...own, ...(upkeep.foreign ?? []).map(foreignView)];
-  return { cluster: source.cluster, health: clusterHealth(members, upkeep), upkeep, members };
+  return { cluster: source.cluster, health: clusterHealth(upkeep), upkeep, members };
 }
 
 function matched(route: Route, path: string): { route: Route; arn: string }[] {

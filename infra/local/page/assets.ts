@@ -25,6 +25,7 @@ async function bundled(entry: string, built: string): Promise<Uint8Array> {
   const { outputFiles } = await build({
     entryPoints: [join(import.meta.dirname, 'browser', entry)],
     bundle: true,
+    external: ['/icon.svg'],
     minify: true,
     format: 'esm',
     target: 'es2022',

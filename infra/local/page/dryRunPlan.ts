@@ -1,12 +1,12 @@
-/** The plan of a dry run, as the command of its state machine prints it on a terminal. Pure. */
+/** The plan of a dry run, in the words of the command of its state machine. Pure. */
 import type { UpgradePlan } from '../../../tasks/upgrade/tasks.ts';
 import { planInCommandWords, type Typed } from '../../cli/operations/advice.ts';
 import { type Input, type OperationName, operations } from '../../cli/operations/table.ts';
 import { findView } from '../../cli/operations/views/index.ts';
-import { outcomeText, planLines } from '../../cli/shared/form.ts';
 import { commandLine } from '../../cli/shared/options.ts';
 import { shellWords } from '../../cli/shared/text.ts';
 import { idleOutcome, isIdle, upgradePlan } from '../../cli/upgrade/view.ts';
+import type { PlanView } from './views.ts';
 
 const typed: Typed = (command, ...options) => `${commandLine(command)} ${shellWords(options)}`.trimEnd();
 
@@ -15,16 +15,14 @@ const typed: Typed = (command, ...options) => `${commandLine(command)} ${shellWo
  * @param machine such as `RollingUpgrade`
  * @param planned the output of the execution
  */
-export function describeDryRun(machine: string, cluster: string, input: Input, planned: unknown): string | null {
+export function describeDryRun(machine: string, cluster: string, input: Input, planned: unknown): PlanView | null {
   if (machine === 'RollingUpgrade') {
     const plan = planned as UpgradePlan;
-    return isIdle(plan) ? outcomeText(idleOutcome(plan)).trim() : planLines(upgradePlan(plan, input, typed)).join('\n');
+    return isIdle(plan) ? idleOutcome(plan) : upgradePlan(plan, input, typed);
   }
   const name = (Object.keys(operations) as OperationName[]).find((one) => operations[one].machine === machine);
   const { plan, idle } = (name && findView(name)) ?? {};
   if (name === undefined || plan === undefined) return null;
   const context = { cluster, input, typed };
-  const nothingToDo = idle?.(planned, context) ?? null;
-  if (nothingToDo !== null) return outcomeText(nothingToDo).trim();
-  return planLines(planInCommandWords(plan(planned, context), name, typed)).join('\n');
+  return idle?.(planned, context) ?? planInCommandWords(plan(planned, context), name, typed);
 }

@@ -7,16 +7,26 @@ import { lossStates, stateNames } from '../../../workflows/states/stateNames.ts'
 import { startedExecution } from '../../cli/executions/nested.ts';
 import { parseDefinition } from './definition.ts';
 import { describeDryRun } from './dryRunPlan.ts';
+import { executionStatus } from './executionStatus.ts';
 import { withoutLoss, withoutRedrive } from './foldRedrive.ts';
 import { graphOf } from './graph.ts';
 import { eventView, progressOf, visitViews } from './progress.ts';
-import { describeLayouts, purposeOf } from './purpose.ts';
+import { describeLayouts, endOf, purposeOf } from './purpose.ts';
 import { Refused } from './reply.ts';
 import type { PageSource, StatesCalls } from './source.ts';
+import { listSteps } from './steps.ts';
 import { svgOf } from './svg.ts';
 import { describeInput, parseFields, rankOfMachine, readRequest, shortName, titleOfMachine } from './titles.ts';
 import { exampleInput, startedBy, validateStart } from './validate.ts';
-import type { EventView, ExecutionSummary, ExecutionView, StateMachineView, VisitView } from './views.ts';
+import type {
+  EventView,
+  ExecutionSummary,
+  ExecutionView,
+  PlanView,
+  StateMachineView,
+  StepView,
+  VisitView,
+} from './views.ts';
 
 /** Maximum length of a list of executions. */
 const mostExecutions = 100;
@@ -111,9 +121,11 @@ function summary(execution: AwsExecution, events: readonly HistoryEvent[]): Exec
 function describeEnd(
   { status, error }: AwsExecution,
   events: readonly HistoryEvent[],
-): Pick<ExecutionSummary, 'lastState' | 'isRefused'> {
+): Pick<ExecutionSummary, 'lastState' | 'isRefused' | 'result'> {
   const lastState = events.findLast((event) => event.stateEnteredEventDetails)?.stateEnteredEventDetails?.name;
   if (status === 'RUNNING' || lastState === undefined) return {};
+  const result = lastState === stateNames.clusterUpgraded ? endOf(events) : null;
+  if (result !== null) return { lastState, result };
   const refuses = / refused\b/.test(lastState) || lastState === stateNames.lockNotTaken || error === 'InvalidInput';
   // The redrive of a stopped operation starts its step once more, which refuses its stale input at once.
   const isStale = error === 'Redriven' && countRedrives(events) === 0;
@@ -125,6 +137,8 @@ export async function execution(source: PageSource, executionArn: string): Promi
   const described = await source.call('DescribeExecution', { executionArn });
   const [definition, events] = await Promise.all([definitionOf(source, executionArn), historyOf(source, executionArn)]);
   const summarized = summary(described, events);
+  const end = endOf(events);
+  const states = progressOf(parseDefinition(definition), events);
   return {
     ...summarized,
     purpose: purposeOf(events),
@@ -139,7 +153,7 @@ export async function execution(source: PageSource, executionArn: string): Promi
     redrives: countRedrives(events),
     hasLostInstance: hasLostInstance(events),
     plan: summarized.isDryRun ? describePlan(source.cluster, described) : null,
-    states: progressOf(parseDefinition(definition), events),
+    states: states.map((one) => (end && one.name === stateNames.clusterUpgraded ? { ...one, label: end } : one)),
   };
 }
 
@@ -157,13 +171,24 @@ function findUnfinishedStep(events: readonly HistoryEvent[]): string | null {
   return started === undefined || isOver ? null : startedExecution(started);
 }
 
-function describePlan(cluster: string, described: StatesCalls['DescribeExecution']['output']): string | null {
+function describePlan(cluster: string, described: StatesCalls['DescribeExecution']['output']): PlanView | null {
   const { stateMachineArn = '', input = '{}', output } = described;
   if (output === undefined) return null;
   const request = readRequest(stateMachineArn, parseFields(input));
   // The commands leave `to` out if they continue an upgrade.
   const given = { ...request, to: request.to || undefined };
   return describeDryRun(shortName(stateMachineArn), cluster, given, JSON.parse(output));
+}
+
+export async function steps(source: PageSource, executionArn: string): Promise<readonly StepView[]> {
+  const { stateMachineArn = '', status = '' } = await source.call('DescribeExecution', { executionArn });
+  const events = await historyOf(source, executionArn);
+  const withNested = events.map(async (event) => {
+    const nested = startedExecution(event);
+    return [event, ...(nested === null ? [] : await historyOf(source, nested))];
+  });
+  const allEvents = (await Promise.all(withNested)).flat();
+  return listSteps({ machine: shortName(stateMachineArn), status: executionStatus(status), events, allEvents });
 }
 
 export async function history(source: PageSource, executionArn: string): Promise<EventView[]> {

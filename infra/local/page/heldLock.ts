@@ -2,7 +2,7 @@
 
 import { canResumeByRedrive } from '../../../tasks/shared/decide/redrive.ts';
 import { repeatsFailedStep } from '../../../tasks/shared/decide/wayOut.ts';
-import type { UpkeepView } from './views.ts';
+import type { ExecutionView, UpkeepView } from './views.ts';
 
 export type HeldLock = NonNullable<NonNullable<UpkeepView['lock']>['held']>;
 
@@ -23,9 +23,10 @@ export function introduceWaysOut(held: HeldLock, cluster: Located): string {
   const { ways, status } = held;
   if (ways === undefined) return `Run ${formatCommand('status', cluster)}, which lists the ways out`;
   const needsFix = (status === 'FAILED' || status === 'TIMED_OUT') && repeatsFailedStep(ways);
-  const redrive = canRedrive(held) && ways[0]?.isSameAsRedrive ? ', or Redrive' : '';
-  return `${needsFix ? 'Fix the cause, then choose' : 'Choose'} a way out below${redrive}`;
+  return `${needsFix ? 'Fix the cause, then choose' : 'Choose'} a way out below`;
 }
 
-/** An execution that has paused has succeeded, and cannot be redriven. */
-const canRedrive = ({ holder, status }: HeldLock): boolean => status !== 'SUCCEEDED' && canResumeByRedrive(holder);
+/** Returns whether a redrive continues this execution. Once it has lost the lock, a redrive is refused. */
+export function canRedrive({ executionArn, isRedrivable }: ExecutionView, held: HeldLock | null): boolean {
+  return isRedrivable && isKept(held) && held.holder === executionArn && canResumeByRedrive(executionArn);
+}

@@ -6,7 +6,7 @@ import { isOutsideGroup, warnOfHosts } from '../../cli/status/hosts.ts';
 import { listAbsent, listLost } from '../../cli/status/lostUnderLock.ts';
 import type { MemberView, UpkeepView } from './views.ts';
 
-type Changes = Pick<UpkeepView, 'surplus' | 'joining' | 'leaving' | 'absent' | 'loss'>;
+type Changes = Pick<UpkeepView, 'surplus' | 'joining' | 'leaving' | 'loss'>;
 
 /** @param existing ids of the instances that are not terminated, also outside the group */
 export function findChanges(facts: StatusFacts, existing: readonly string[]): Changes {
@@ -28,7 +28,6 @@ export function findChanges(facts: StatusFacts, existing: readonly string[]): Ch
   const lost = lock?.instances ? listLost(facts) : listLost(facts).filter((id) => absent.includes(id) && !lock?.holder);
   const successors = able.filter((id) => !(lock?.instances ?? voters).includes(id));
   return {
-    ...(absent.length > 0 && { absent }),
     ...(surplus.length > 0 && { surplus }),
     ...(joining.length > 0 && { joining }),
     ...(leaving.length > 0 && { leaving }),

@@ -42,6 +42,8 @@ export interface PageSource {
   upkeep(): Promise<UpkeepView>;
   /** Returns the periods that can be restored from the archive, as text. */
   restorable(): Promise<string>;
+  /** Returns the releases of etcd that an upgrade can get, oldest first. */
+  releases(): readonly string[];
   /** The links between regions, zones, instances and AWS. */
   readonly links: Omit<Links, 'reset'>;
   /** Calls the listener after every change, until the returned function is called. */

@@ -22,7 +22,6 @@ import { regionOfZone } from '#model/rules/regions.ts';
 import { type Description, statusPort } from '../../../agent/protocol.ts';
 import { listed } from '../../../tasks/aws/pages.ts';
 import { readMembershipTurn, readTiming } from '../../../tasks/aws/record.ts';
-import { splitSummary } from '../../../tasks/shared/decide/explanation.ts';
 import { describeArchive } from '../../cli/backups/objects.ts';
 import { backupsText } from '../../cli/backups/text.ts';
 import { defaultDataFolder, locationArguments } from '../../cli/shared/clusterLocation.ts';
@@ -31,6 +30,7 @@ import { shellWords } from '../../cli/shared/text.ts';
 import type { StatusFacts } from '../../cli/status/facts.ts';
 import { getDrainedInstance, isOutsideStep } from '../../cli/status/operationWait.ts';
 import { readStatus } from '../../cli/status/read.ts';
+import { obtainableVersions } from '../etcd/obtainable.ts';
 import type { AwsLinks } from '../links/index.ts';
 import { findChanges, withRemarks } from './hosts.ts';
 import { type InstanceFacts, memberView } from './members.ts';
@@ -105,13 +105,14 @@ export function sourceOfLocalAws(localAws: WatchedAws, options: SourceOptions = 
     },
     async upkeep() {
       const { answers, facts } = latest ?? (await readCluster(localAws, statusDeadlineMs));
-      if ('heading' in facts)
-        return { ...location, ...upkeepWithoutStatus(facts), ...(isHomeAway() && { awayHome: context.region }) };
+      if ('heading' in facts) {
+        const seen = answers.map(({ status, ...one }) => ({ ...one, agent: 'unanswered' in status ? null : status }));
+        return { ...location, ...upkeepWithoutStatus(facts, seen), ...(isHomeAway() && { awayHome: context.region }) };
+      }
       const holder = facts.lock?.holder;
       const description = holder === undefined ? null : calls.DescribeExecution({ executionArn: holder });
       // The holder is not an execution if the record was edited by hand.
-      const { status = null, cause = '' } = (await description?.catch(() => null)) ?? {};
-      const haltSummary = splitSummary(cause).summary;
+      const { status = null } = (await description?.catch(() => null)) ?? {};
       return {
         ...location,
         ...upkeepView(facts, status, await backups.oldest()),
@@ -120,10 +121,10 @@ export function sourceOfLocalAws(localAws: WatchedAws, options: SourceOptions = 
           answers.map(({ instanceId }) => instanceId),
         ),
         ...(await readDrainAndTiming(facts)),
-        ...(haltSummary && { haltSummary }),
       };
     },
     restorable: backups.text,
+    releases: obtainableVersions,
     onChange(listener) {
       const forward = (change: Change): void => listener(change);
       localAws.context.events.on('change', forward);
@@ -149,7 +150,7 @@ async function readCluster(localAws: WatchedAws, deadlineMs: number): Promise<Re
   if (links.isAway(context.region))
     return {
       answers,
-      facts: { text: `the home region ${context.region} is away`, heading: 'aws-service-not-answering' },
+      facts: { text: `the home region ${context.region} is away`, heading: 'home-region-silent' },
     };
   if (outputs.GroupName === undefined)
     return { answers, facts: { text: 'the stack is being deployed', heading: 'bootstrap-failed' } };
@@ -216,8 +217,11 @@ function fetchText(url: string, deadlineMs: number): Promise<string> {
 async function readDrainAndTiming({ lock, holderEnded }: StatusFacts): Promise<Pick<UpkeepView, 'drained' | 'timing'>> {
   const [turn, timing] = await Promise.all([readMembershipTurn(), readTiming()]).catch(() => []);
   const drained = getDrainedInstance(turn, Date.now());
-  const isRunning = lock?.holder !== undefined && !holderEnded;
-  const restarts = drained !== undefined && !(isRunning && isOutsideStep(lock, drained));
+  // The step of a stopped execution completes its drain, and then leaves its member untouched.
+  const isStale =
+    lock?.holder !== undefined &&
+    (holderEnded ? drained === lock.step?.instanceId : isOutsideStep(lock, drained ?? ''));
+  const restarts = drained !== undefined && !isStale;
   return {
     ...(restarts && { drained }),
     ...(timing && { timing: { roundTripMs: timing.roundTripMs, electionTimeoutMs: timing.electionTimeoutMs } }),

@@ -1,15 +1,19 @@
 /** Selects what the page shows of the status. Pure. */
 import { describePause } from '#model/record/pause.ts';
-import type { Heading } from '#model/reports/headings.ts';
 import type { Problem } from '#model/reports/problems.ts';
 import type { Description } from '../../../agent/protocol.ts';
 import { parseBackupKeys } from '../../../tasks/recovery/decide/archivedState.ts';
+import { listBrokenLinks } from '../../../tasks/shared/decide/brokenLinks.ts';
+import type { SeenInstance } from '../../../tasks/shared/decide/clusterPicture.ts';
 import { awaitsAdoption } from '../../cli/status/adoption.ts';
 import { problemsOfAgents } from '../../cli/status/agentProblems.ts';
 import { isUnread, type StatusFacts } from '../../cli/status/facts.ts';
 import { findWaysOut } from '../../cli/status/halt.ts';
 import { describeWithheld, listPauses } from '../../cli/status/interventions.ts';
 import { problemsOf } from '../../cli/status/problems.ts';
+import { describeService } from '../../cli/status/service.ts';
+import { signsOfChange } from '../../cli/status/verdict.ts';
+import { warningsOf } from '../../cli/status/warnings.ts';
 import type { UpkeepView } from './views.ts';
 
 /**
@@ -26,8 +30,18 @@ export function upkeepView(facts: StatusFacts, status: string | null, backups: r
   );
   const paused = [...listPauses(descriptions).map(describePause), ...describeWithheld(descriptions, 'pause')];
   const waysWithoutLock = facts.lock?.holder === undefined ? findWaysOut(facts) : [];
+  const { serves, voters } = describeService(facts);
+  const problems = problemsOf(facts);
+  // Programs cannot resolve the names of a local cluster, so nothing advises to advertise them.
+  const { advertiseNames: _, ...withoutSetting } = facts;
+  const problem = problems.find(({ heading }) => !signsOfChange.includes(heading))?.text;
   return {
-    ...problemsView(problemsOf(facts)),
+    serves,
+    voters,
+    problems,
+    warnings: warningsOf(withoutSetting),
+    brokenLinks: listBrokenLinks(group.instances),
+    ...(problem && { problem }),
     ...(waysWithoutLock.length > 0 && { waysWithoutLock }),
     ...(alarms?.unread.length === 0 && { alarms: alarms.on }),
     ...(activity && { activity }),
@@ -48,30 +62,11 @@ export function upkeepView(facts: StatusFacts, status: string | null, backups: r
   };
 }
 
-export function upkeepWithoutStatus(why: Problem): UpkeepView {
-  return { problems: [why], lock: null, dns: null, housekeeping: null, archive: null };
-}
-
-/** What `status` also reports while an operation restarts, adds or removes a member. */
-const signsOfChange: readonly Heading[] = [
-  'adoption-pending',
-  'instance-not-reachable',
-  'instances-missing',
-  'member-leaving',
-  'member-missing',
-  'member-not-healthy',
-  'member-waiting-to-join',
-  'quorum-at-risk',
-  'surplus-members',
-];
-
-function problemsView(
-  problems: readonly Problem[],
-): Pick<UpkeepView, 'problems' | 'problem' | 'emergency' | 'shortfall'> {
-  const problem = problems.find(({ heading }) => !signsOfChange.includes(heading))?.text;
-  const emergency = problems.find(({ heading }) => heading === 'quorum-needs-instances')?.text;
-  const shortfall = problems.find(({ heading }) => heading === 'member-missing')?.text;
-  return { problems, ...(problem && { problem }), ...(emergency && { emergency }), ...(shortfall && { shortfall }) };
+/** @param instances with the answers of their agents, which tell whether clients are served */
+export function upkeepWithoutStatus(why: Problem, instances: readonly SeenInstance[]): UpkeepView {
+  const { serves, voters } = describeService({ instances });
+  const brokenLinks = listBrokenLinks(instances);
+  return { serves, voters, brokenLinks, problems: [why], lock: null, dns: null, housekeeping: null, archive: null };
 }
 
 function archiveView(leader: Description | undefined, backups: readonly string[]): UpkeepView['archive'] {

@@ -5,7 +5,10 @@ import type { OperationStep } from '#model/record/record.ts';
 import type { Problem } from '#model/reports/problems.ts';
 import type { WayOut } from '../../../tasks/shared/decide/wayOut.ts';
 import type { ClusterAlarm } from '../../cli/shared/clusterAlarm.ts';
-import type { Activity, OperationWait } from '../../cli/status/facts.ts';
+import type { Outcome, Plan } from '../../cli/shared/form.ts';
+import type { Activity, OperationWait, Warning } from '../../cli/status/facts.ts';
+import type { Service } from '../../cli/status/service.ts';
+import type { Verdict } from '../../cli/status/verdict.ts';
 
 /** Status of a state; `waiting`: not entered yet, `caught`: failed, and a Catch continued the execution. */
 export type StateStatus = 'waiting' | 'running' | 'succeeded' | 'failed' | 'caught' | 'aborted';
@@ -21,6 +24,8 @@ export interface IterationCounts {
 
 export interface StateProgress {
   readonly name: string;
+  /** What the graph shows instead of the name. */
+  readonly label?: string;
   readonly type: string;
   readonly status: StateStatus;
   /** Retries of the current visits. */
@@ -60,6 +65,26 @@ export interface EventView {
   readonly details: unknown;
 }
 
+/** One row of an operation's short list. */
+export interface StepView {
+  /** Empty if the member's name says it all. */
+  readonly title: string;
+  /** The member that the step changes. */
+  readonly instanceId?: string;
+  readonly zone?: string | undefined;
+  /** Such as `3.6.18 → 3.7.5`. */
+  readonly change?: string;
+  readonly status: StateStatus;
+  /** What it does now, or its result. Absent if the status says it all. */
+  readonly phase?: string | undefined;
+  /** Epoch milliseconds. */
+  readonly beganAtMs?: number | undefined;
+  readonly endedAtMs?: number | undefined;
+}
+
+/** A plan, or the result of a request that leaves nothing to do. */
+export type PlanView = Plan | Outcome;
+
 export interface StateMachineView {
   readonly stateMachineArn: string;
   readonly name: string;
@@ -85,6 +110,8 @@ export interface ExecutionSummary {
   readonly status: string;
   /** What a restore of keys has left undone although it has succeeded, in the words of its command. */
   readonly missed?: string;
+  /** How an upgrade has ended, such as `Cluster rolled back`. Its last state has one name for all directions. */
+  readonly result?: string;
   /** The state in which it has ended. Absent while it runs. */
   readonly lastState?: string;
   /** Present if it has failed because it refused its request or a redrive, and so has left no change. */
@@ -109,8 +136,8 @@ export interface ExecutionView extends ExecutionSummary {
   readonly redrives: number;
   /** Whether it has waited for a successor. Only then does its graph have those states. */
   readonly hasLostInstance: boolean;
-  /** The plan of a dry run that has succeeded, as its command prints it; otherwise null. */
-  readonly plan: string | null;
+  /** The plan of a dry run that has succeeded, in the words of its command; otherwise null. */
+  readonly plan: PlanView | null;
   /** In the order of the definition. */
   readonly states: readonly StateProgress[];
 }
@@ -143,9 +170,12 @@ export interface MemberView {
   readonly fsyncMs: number | null;
 }
 
-export interface UpkeepView {
+export interface UpkeepView extends Pick<Service, 'serves' | 'voters'> {
+  /** One entry for each direction that the agents report as broken. */
+  readonly brokenLinks?: readonly { readonly from: string; readonly to: string }[];
   /** Those of `etcd-appliance status`, the most urgent first. */
   readonly problems: readonly Problem[];
+  readonly warnings?: readonly Warning[];
   /** The options with which a command finds this cluster, such as `--data .local/regions`. Absent: it needs none. */
   readonly locationOptions?: string;
   /** The home region, if it has been taken away. `status` cannot be read then. */
@@ -156,14 +186,8 @@ export interface UpkeepView {
   readonly alarms?: readonly ClusterAlarm[];
   /** Absent: the instances do not wait for AdoptCluster. */
   readonly awaitsAdoption?: true;
-  /** What to do about instances that the quorum needs. Absent: none is down, or there is a quorum. */
-  readonly emergency?: string;
   /** Ids of the instances that the quorum does not list as voters. */
   readonly surplus?: readonly string[];
-  /** Names of the voters without an instance in this stack. */
-  readonly absent?: readonly string[];
-  /** Present if the cluster lacks voters that it needs. */
-  readonly shortfall?: string;
   /** Ids of the instances that are not voters yet, and of the members whose instances terminate. Absent: none. */
   readonly joining?: readonly string[];
   readonly leaving?: readonly string[];
@@ -172,8 +196,6 @@ export interface UpkeepView {
   /** Of the running holder of the lock, as in `etcd-appliance status`. */
   readonly activity?: Activity;
   readonly wait?: OperationWait;
-  /** The beginning of the cause with which the holder has halted: where, why, and what to do. */
-  readonly haltSummary?: string;
   /** Absent if no round trip was ever measured. The round trip is 0 after the return to one region. */
   readonly timing?: { readonly roundTripMs: number; readonly electionTimeoutMs: number };
   /** Members that this cluster did not start. Absent: none. */
@@ -222,13 +244,14 @@ export interface UpkeepView {
 }
 
 export interface ClusterHealth {
-  /** `changing`: an operation adds or removes a member, and every voter is healthy. */
-  readonly verdict: 'healthy' | 'changing' | 'degraded' | 'down' | 'starting' | 'unknown';
-  /** One sentence. */
+  readonly verdict: Verdict['level'];
+  /** The verdict for a reader, such as `Degraded`. */
+  readonly word: string;
+  /** Continues the word. It says whether clients are served. */
   readonly summary: string;
 }
 
-/** One of the answers in the header. */
+/** The answer to one of an operator's first questions. */
 export interface Answer {
   /** For its colour. */
   readonly status: StateStatus;

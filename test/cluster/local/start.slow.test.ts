@@ -149,7 +149,7 @@ async function watchBootstrap(executablePath: string, url: string): Promise<void
     await page.getByRole('button', { name: /^Wait until the member is healthy: running/ }).waitFor();
     await page.screenshot({ path: join(screenshots, 'bootstrap-running-1280.png'), fullPage: true });
     await page.getByRole('button', { name: 'Cluster created: succeeded', exact: true }).waitFor();
-    await page.getByRole('status', { name: 'Cluster health' }).getByText('3 of 3 members healthy').waitFor();
+    await page.getByRole('status', { name: 'Cluster health' }).getByText('3 of 3 voters up').waitFor();
     await page.screenshot({ path: join(screenshots, 'bootstrap-created-1280.png'), fullPage: true });
     const states = await page.locator('.state').evaluateAll((all) => all.map((one) => one.getAttribute('data-status')));
     expect(new Set(states)).toEqual(new Set(['succeeded', 'waiting']));

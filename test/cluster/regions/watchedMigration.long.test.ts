@@ -9,7 +9,7 @@ import { changeRegions, gatheredAtHome, spread, startRegionChange } from '../sup
 import { createWithRegions } from './regionChanges.ts';
 
 const [home, second] = testRegions;
-const idle = { well: /Healthy 5 of 5/, running: /Nothing$/, member: /None$/, toDo: /No$/ };
+const idle = { well: /Healthy.*5 of 5/, member: /None$/, toDo: /^No\./ };
 
 testWithBrowser('the page is true from 5 + 0 to 4 + 1, and back', async () => {
   const cluster = await createWithRegions([5, 0], latestPatch('3.5'), 70);
@@ -24,7 +24,7 @@ testWithBrowser('the page is true from 5 + 0 to 4 + 1, and back', async () => {
   /** Keeps the execution in a state, since a local step can be shorter than the page's poll. */
   async function seeAt(held: ReturnType<typeof hold>, running: RegExp, member: string): Promise<void> {
     // The status has a problem while the numbers of members and instances differ.
-    await see({ well: /(\d) of \1 members healthy/, running, member: new RegExp(member), toDo: /No$|Not now/ });
+    await see({ well: /(\d) of \1 voters up/, running, member: new RegExp(member), toDo: /^(No|Not now)\./ });
     held.release();
   }
 
@@ -38,22 +38,24 @@ testWithBrowser('the page is true from 5 + 0 to 4 + 1, and back', async () => {
   const out = /5 \+ 0 to 4 \+ 1/;
   const [measuring, joining, leaving] = [hold(/"changeTiming"/), hold(/"awaitNewMember"/), hold(/"awaitMemberGone"/)];
   const execution = await startRegionChange(cluster, spread(4, 1));
-  await seeAt(measuring, /5 \+ 0 to 4 \+ 1(?!.*join)/, `None\\. i-\\w+ in ${second} measures`);
+  await seeAt(measuring, /5 \+ 0 to 4 \+ 1(?!.*waits.*join)/, `None\\. i-\\w+ in ${second} measures`);
   await see({
     well: /[45] of 5/,
     running: out,
     member: new RegExp(`i-\\w+ in ${home}\\. It restarts`),
-    toDo: /No$|Not now/,
+    toDo: /^(No|Not now)\./,
   });
   await seeAt(joining, out, `i-\\w+ in ${second}\\. It joins`);
   await seeAt(leaving, out, `i-\\w+ in ${home}\\. It leaves`);
   const { timing } = JSON.parse((await succeeds(cluster.ended(execution))).output ?? '');
   await see(idle);
-  expect(await page.locator('header').textContent()).toMatch(
+  await page.getByRole('button', { name: 'Details' }).click();
+  expect(await page.getByRole('dialog').textContent()).toMatch(
     new RegExp(`${timing.electionTimeoutMs} ms.* ${timing.roundTripMs} ms`),
   );
-  expect(await page.locator('.strip', { hasText: second }).locator('.mark').allTextContents()).toEqual([
-    expect.stringMatching(/zone [a-c]/),
+  await page.keyboard.press('Escape');
+  expect(await page.getByRole('article', { name: second }).locator('.member').allTextContents()).toEqual([
+    expect.stringMatching(/^1[a-c]-/),
   ]);
 
   const back = /4 \+ 1 to 5 \+ 0/;

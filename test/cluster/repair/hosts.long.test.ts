@@ -40,7 +40,7 @@ async function expectAllWrites(traffic: Traffic): Promise<void> {
 async function followAdvice(expected: RegExp): Promise<void> {
   const source = sourceOfLocalAws(cluster.localAws);
   await within(30_000, `${expected} on the page`, async () =>
-    expected.test((await membersView(source)).health.summary),
+    expected.test((await membersView(source)).upkeep.problems[0]?.text ?? ''),
   );
   const [line = ''] = (await startCli(cluster, 'status').ended).stdout.split('\n');
   expect(line).toMatch(expected);

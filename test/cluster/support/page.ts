@@ -4,7 +4,7 @@ import { jest } from '@jest/globals';
 import { chromium, type Page } from 'playwright-core';
 import { startPage } from '../../../infra/local/page/server.ts';
 import { chromiumOrInstall } from '../../chromium.ts';
-import { laptop } from '../../infra/local/page/questions.ts';
+import { laptop } from '../../infra/local/page/looks.ts';
 import { onTestFinished, testIf } from '../../jest/lifecycle.ts';
 import type { TestCluster } from './cluster.ts';
 

@@ -1,6 +1,6 @@
 /** An operator stops a real upgrade from 2.3, reads the halt, and rolls back. The screenshots are in test-output/page. */
 import { expect } from '@jest/globals';
-import { expectAnswers } from '../../infra/local/page/questions.ts';
+import { expectAnswers, planAndStart } from '../../infra/local/page/questions.ts';
 import { onTestFinished } from '../../jest/lifecycle.ts';
 import { createdCluster, succeeds } from '../support/cluster.ts';
 import { keepEndpoints, startCli, startOnTerminal } from '../support/commands.ts';
@@ -28,14 +28,14 @@ testWithBrowser('the terminal and the page lead out of a halt', async () => {
   expect((await asking.ended).code).toBe(2);
 
   const page = await openPage(cluster);
-  await expectAnswers(page, { well: /Degraded/, running: /stopped/, member: /None/, toDo: /Yes.*way out/ });
+  await expectAnswers(page, { well: /Degraded/, running: /Stopped/, member: /None/, toDo: /Yes.*way out/ });
   await takeScreenshot(page, 'halt-ways');
   await page.getByRole('button', { name: /^Roll back.*…$/ }).click();
   await takeScreenshot(page, 'halt-filled');
-  await page.getByRole('button', { name: 'Start', exact: true }).click();
-  await page.locator('.health', { hasText: /Changing.*4 of 4/ }).waitFor();
+  await planAndStart(page);
+  await page.locator('.verdict', { hasText: /Changing.*4 of 4/ }).waitFor();
   await takeScreenshot(page, 'halt-changing');
-  await expectAnswers(page, { well: /Healthy/, running: /Nothing$/, member: /None/, toDo: /No/ });
+  await expectAnswers(page, { well: /Healthy/, running: /Cluster rolled back/, member: /None/, toDo: /No/ });
   await expectUpgraded(cluster, from, 3);
   expect((await startCli(cluster, 'status').ended).stdout).toContain(`rolled back to ${from}`);
   expect(text).toMatch(/SUCCEEDED +\S*RollingUpgrade .*\(dry run\)/);

@@ -33,7 +33,7 @@ testWithBrowser('the page and the console show what is true at each point of an 
   );
   await page.getByRole('heading', { name: new RegExp(`^Dry run: Upgrade from ${older}`) }).waitFor();
   await page.locator('.plan', { hasText: 'Plan: upgrade cluster' }).waitFor();
-  await expectAnswers(page, { well: /Healthy/, running: /Nothing/, member: /None/, toDo: /No$/ });
+  await expectAnswers(page, { well: /Healthy/, member: /None/, toDo: /^No\./ });
   expect(await page.getByRole('button', { name: /^Plan again/ }).count()).toBe(0);
   await shoot('dry-run');
 
@@ -47,7 +47,7 @@ testWithBrowser('the page and the console show what is true at each point of an 
   held.release();
   const member = new RegExp(`(?=.*member 2 of 3).*${instanceId}.*Next after it: ${next}`);
   await expectAnswers(page, {
-    well: /Degraded.*quorum/,
+    well: /Degraded.*2 of 3/,
     running: new RegExp(`${newer}.*waits for ${instanceId}`),
     member,
     toDo: /Not now/,
@@ -59,20 +59,20 @@ testWithBrowser('the page and the console show what is true at each point of an 
     new RegExp(`^Halted at member 2 of 3 \\(${instanceId}\\): its agent does not answer\\..*Redrive`),
   );
   await state('Upgrade member 2 of 3: failed').waitFor();
-  await expectAnswers(page, { well: /Degraded.*quorum/, running: /halted/, member, toDo: /Yes.*Redrive/ });
+  await expectAnswers(page, { well: /Degraded.*2 of 3/, running: /Halted.*Failed here/, member, toDo: /Yes.*way out/ });
   await shoot('halted');
 
   await frozen.end();
   await settled(cluster, 3);
   await page.getByRole('button', { name: 'Redrive', exact: true }).click();
   await page.getByRole('button', { name: 'Stop…' }).click();
-  await page.getByRole('button', { name: /^Pause before the next member.*: running/ }).waitFor();
+  await page.locator('.state.running[aria-label^="Pause before the next member"]').waitFor();
   await page.getByRole('button', { name: 'Stop it' }).click();
   await expectAnswers(page, {
-    well: /Degraded.*lock/,
-    running: /stopped/,
+    well: /Degraded.*halted/,
+    running: /Stopped/,
     member: /ended at member/,
-    toDo: /Yes.*Redrive/,
+    toDo: /Yes.*way out/,
   });
   await shoot('stopped');
 
@@ -82,11 +82,13 @@ testWithBrowser('the page and the console show what is true at each point of an 
   await state('Plan again: succeeded').waitFor();
   await expectAnswers(page, {
     well: /Healthy/,
-    running: /Nothing/,
+    running: /Cluster upgraded/,
     member: /None/,
     toDo: /No\. .*earlier halt/,
   });
   // Only the hop with the hung instance has failed, and not the one that was stopped.
+  await page.getByRole('button', { name: 'History' }).click();
+  await page.locator('.executions li').first().waitFor();
   expect(await page.locator('.executions .mark.failed').count()).toBe(1);
   await shoot('redriven');
   const { output = '' } = await succeeds(cluster.ended(execution));

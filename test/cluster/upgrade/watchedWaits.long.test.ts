@@ -40,7 +40,7 @@ testWithBrowser('a paused member hangs as the step of the next one begins', asyn
     member: new RegExp(`Waiting for ${second}.*member 3 of 3, ${third}`),
     toDo: new RegExp(`Yes.*${second}`),
   });
-  expect(await page.locator('.strip .failed').textContent()).toMatch(new RegExp(`${second}.*hung`));
+  expect(await page.locator('.member.failed').textContent()).toMatch(new RegExp(`${second.slice(-4)}.*hung`));
   await takeScreenshot(page, 'upgrade-wait');
 
   hung.end();
@@ -64,15 +64,15 @@ testWithBrowser('an alarm fires in the bake time of the first member, and in tha
   const baking = new RegExp(`bake time.*${metricAlarm}`, 'i');
   await command.printed(baking);
   expect(await readStatus()).toMatch(baking);
-  await expectAnswers(page, { well: /Healthy/, running: baking, member: /None\. Done: member 1 of 3/, toDo: /No$/ });
+  await expectAnswers(page, { well: /Healthy/, running: baking, member: /None\. Done: member 1 of 3/, toDo: /^No\./ });
   await takeScreenshot(page, 'upgrade-bake-time');
 
   await setAlarm(cluster, 'ALARM');
   expect((await command.ended).text).toMatch(new RegExp(`${metricAlarm}.*--roll-back`, 's'));
-  const halted = { well: /3 of 3/, running: /halted/, member: /None/, toDo: /Yes.*way out/ };
+  const halted = { well: /3 of 3/, running: /Halted/, member: /None/, toDo: /Yes.*way out/ };
   const bestWay = page.getByRole('list', { name: 'Ways out' }).getByRole('listitem').first();
   await expectAnswers(page, halted);
-  await bestWay.filter({ hasText: 'rollBack' }).waitFor();
+  await bestWay.filter({ hasText: 'Roll back' }).waitFor();
   await page.getByRole('status', { name: 'Execution status' }).getByText(metricAlarm).waitFor();
   await takeScreenshot(page, 'upgrade-alarm-halt');
 
@@ -87,5 +87,7 @@ testWithBrowser('an alarm fires in the bake time of the first member, and in tha
   expect(text).toContain('upgrade, 3 of 3');
   expect(text).toContain(`--to ${older}`);
   expect(status).toMatch(new RegExp(`${metricAlarm}.*downgrade to etcd ${older}`));
-  expect(`${text}${status}${await page.locator('header').textContent()}`).not.toMatch(/--roll-back|rollBack/);
+  expect(`${text}${status}${await page.locator('.attention').textContent()}`).not.toMatch(
+    /--roll-back|rollBack|Roll back/,
+  );
 });

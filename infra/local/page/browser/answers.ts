@@ -1,4 +1,4 @@
-/** The answers of the header: what is running, and whether the operator must act. Pure. */
+/** Says what is running, and whether the operator must act. Pure. */
 
 import { nameAlarms } from '../../../../tasks/shared/decide/alarmStates.ts';
 import { describeHeldLock } from '../../../../tasks/shared/decide/haltSummary.ts';
@@ -68,9 +68,11 @@ function chooseAdvice(view: MembersView, executions: readonly ExecutionSummary[]
   const held = lock?.held;
   const statusCommand = formatCommand('status', upkeep);
   const runs = (machine: string): boolean => findNewest(machine, executions)?.status === 'RUNNING';
-  if (upkeep.awayHome) return yes(`Bring ${upkeep.awayHome} back. Until then, nothing is repaired or archived.`);
+  if (upkeep.awayHome)
+    return yes(`Bring ${upkeep.awayHome} back. Until then, no operation starts, and nothing is repaired or archived.`);
   if (runs('RecoverCluster')) return notNow('Clients fail until the new cluster serves.');
   if (isKept(held)) return yes(adviseOnHalt(held, view));
+  if (upkeep.waysWithoutLock?.[0]?.kind === 'wait') return notNow('');
   if (upkeep.waysWithoutLock) return yes('Choose a way out below.');
   if (runs('Drill') && health.verdict === 'down')
     return perhaps(`The drill stops writes for some seconds. If this lasts, run ${statusCommand}.`);
@@ -84,6 +86,8 @@ function chooseAdvice(view: MembersView, executions: readonly ExecutionSummary[]
   const request = findRequest(view, executions);
   if (request !== null) return yes(request);
   const alarm = alarms.find(({ id }) => !isOfEarlierHalt(id, executions));
+  if (alarm !== undefined && health.verdict === 'healthy')
+    return notNow('An alarm ends some minutes after its cause. Follow its runbook if it stays on.');
   if (alarm !== undefined) return yes(`An alarm is on. The runbook has it under ${alarm.heading}.`);
   if (health.verdict === 'starting' || (runs('ClusterBootstrap') && health.verdict !== 'healthy'))
     return notNow('The cluster is starting.');
@@ -117,7 +121,11 @@ function adviseWithoutEmergency(view: MembersView, executions: readonly Executio
   if (!isHealthy && isPlanned(view))
     return notNow(`The operation waits for ${view.upkeep.loss ? 'the successor' : 'the member that it changes'}.`);
   if (!isHealthy || lock === null || lock.held?.status === null)
-    return perhaps(`If this lasts, run ${formatCommand('status', view.upkeep)}.`);
+    return perhaps(
+      isHealthy
+        ? `If this lasts, run ${formatCommand('status', view.upkeep)}.`
+        : 'Open the problem below. It has the cause, and what to do.',
+    );
   const latest = findLatest(executions);
   if (latest?.isRefused) return { status: 'waiting', word: 'No', text: `“${latest.title}” was refused.` };
   if (latest && (['FAILED', 'TIMED_OUT'].includes(latest.status) || latest.missed !== undefined))

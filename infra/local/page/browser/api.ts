@@ -1,4 +1,5 @@
 /** The browser's client for the JSON API. */
+import { tokenHeader } from '../guard.ts';
 import type { LinksView, MembersView, RefusalView } from '../views.ts';
 import { server } from './server.ts';
 import { token } from './token.ts';
@@ -31,12 +32,15 @@ export async function postJson<Answer>(path: string, body: unknown): Promise<Ans
   return changedBy('POST', path, body);
 }
 
-export async function putJson<Answer>(path: string, body: unknown): Promise<Answer> {
-  return changedBy('PUT', path, body);
+type Link = LinksView['links'][number];
+export type Ends = Pick<Link, 'from' | 'to'>;
+
+export async function setLinks(links: readonly Ends[], change: Partial<Link>): Promise<void> {
+  for (const { from, to } of links) await changedBy('PUT', '/api/links', { from, to, ...change });
 }
 
 async function changedBy<Answer>(method: 'POST' | 'PUT', path: string, body: unknown): Promise<Answer> {
-  const headers = { 'content-type': 'application/json', 'x-etcd-appliance-token': token() ?? '' };
+  const headers = { 'content-type': 'application/json', [tokenHeader]: token() ?? '' };
   return (await send(path, { method, headers, body: JSON.stringify(body) })).json() as Promise<Answer>;
 }
 
@@ -49,6 +53,8 @@ async function send(path: string, init: RequestInit): Promise<Response> {
   }
   if (response.ok) return response;
   const refusal = (await response.json().catch(() => null)) as RefusalView | null;
+  if (refusal?.error.field?.toLowerCase() === tokenHeader)
+    throw new ApiError(null, `The token ${refusal.error.message}`);
   throw new ApiError(refusal?.error.field ?? null, refusal?.error.message ?? `status ${response.status}`);
 }
 

@@ -38,7 +38,7 @@ const describeNext = ({ next }: OperationStep): string => (next === undefined ? 
 const nameStep = (step: OperationStep): string => [step.position, describeInstance(step)].filter(Boolean).join(', ');
 
 function describeEndedStep(step: OperationStep): Answer {
-  return { status: 'caught', word: 'None', text: `It ended at ${nameStep(step)}.${describeNext(step)}` };
+  return { status: 'caught', word: 'None', text: `The operation ended at ${nameStep(step)}.${describeNext(step)}` };
 }
 
 function describeOperation(view: MembersView, { purpose, step }: HeldLock): Answer {

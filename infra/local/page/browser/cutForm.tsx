@@ -1,14 +1,14 @@
 /** The form that cuts a zone or an instance off from other instances or from AWS. */
-import type { TargetedSubmitEvent } from 'preact';
 import { useState } from 'preact/hooks';
 import { allOfAws, awsServices, isAws, peers } from '../../links/places.ts';
 import type { MemberView } from '../views.ts';
+import { setLinks } from './api.ts';
+import { Button } from './button.tsx';
 
 interface CutFormProps {
   readonly regions: readonly string[];
   readonly members: readonly MemberView[];
-  /** Cuts one direction. */
-  readonly cut: (from: string, to: string) => void;
+  readonly done: () => void;
 }
 
 /** Places by the label of their group. */
@@ -19,20 +19,16 @@ const explained: Readonly<Record<string, string>> = {
   [allOfAws]: `${allOfAws} (all services)`,
 };
 
-export function CutForm({ regions, members, cut }: CutFormProps) {
+export function CutForm({ regions, members, done }: CutFormProps) {
   const zones = [...new Set(members.map(({ zone }) => zone))].sort();
   const places = { Zones: zones, Instances: members.map(({ instanceId }) => instanceId), 'With clients': regions };
   const [from, setFrom] = usePlace(places);
   const targets = { Members: [peers], ...places, AWS: [allOfAws, ...awsServices] };
   const [to, setTo] = usePlace(targets);
   const [isBoth, setBoth] = useState(true);
-  const submit = (event: TargetedSubmitEvent<HTMLFormElement>): void => {
-    event.preventDefault();
-    cut(from, to);
-    if (isBoth && !isAws(to)) cut(to, from);
-  };
+  const ways = [{ from, to }, ...(isBoth && !isAws(to) ? [{ from: to, to: from }] : [])];
   return (
-    <form class="controls" aria-label="Cut a link" onSubmit={submit}>
+    <div class="fields">
       <Place label="From" choices={places} value={from} choose={setFrom} />
       <Place label="To" choices={targets} value={to} choose={setTo} />
       <label class="tick">
@@ -44,10 +40,10 @@ export function CutForm({ regions, members, cut }: CutFormProps) {
         />
         Both directions
       </label>
-      <button type="submit" class="danger">
+      <Button kind="danger" act={() => setLinks(ways, { cut: true }).then(done)}>
         Cut link
-      </button>
-    </form>
+      </Button>
+    </div>
   );
 }
 

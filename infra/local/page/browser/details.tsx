@@ -39,11 +39,11 @@ export function StateDetails({ path, name, progress, version, focus, close }: Pr
         if (event.key === 'Escape') close();
       }}
     >
-      <div class="title">
+      <div class="heading">
         <h3 id="state" ref={heading} tabIndex={-1}>
           {name}
         </h3>
-        <button type="button" onClick={close} aria-label="Close the state's details">
+        <button type="button" class="plain" onClick={close} aria-label="Close the state's details">
           ✕
         </button>
       </div>

@@ -1,7 +1,6 @@
 import type { ExecutionSummary } from '../views.ts';
 import { Mark } from './mark.tsx';
 import { hashOf } from './selection.ts';
-import { keepIdsWhole } from './text.tsx';
 import { dateTimeOf, markOf } from './words.ts';
 
 interface Props {
@@ -10,20 +9,23 @@ interface Props {
   readonly error: string | null;
   /** ARN of the displayed execution. */
   readonly shown: string | null;
+  readonly chosen: () => void;
 }
 
-export function Executions({ list, error, shown }: Props) {
+export function Executions({ list, error, shown, chosen }: Props) {
   return (
-    <nav aria-labelledby="executions">
-      <h2 id="executions">Executions</h2>
+    <nav aria-label="Executions">
       {error !== null && <p class="fault">{error}</p>}
       {list === null && error === null && <p class="quiet">Loading the executions…</p>}
       {list?.length === 0 && error === null && <p class="quiet">There are no executions yet.</p>}
       <ul class="executions">
         {listOutermost(list ?? []).map((execution) => (
-          <Entry key={execution.executionArn} execution={execution} list={list ?? []} shown={shown} />
+          <Entry key={execution.executionArn} execution={execution} list={list ?? []} {...{ shown, chosen }} />
         ))}
       </ul>
+      <p class="quiet">
+        The page's data as JSON: <a href="/api">/api</a>
+      </p>
     </nav>
   );
 }
@@ -34,14 +36,13 @@ function listOutermost(list: readonly ExecutionSummary[]): readonly ExecutionSum
   return outermost.sort((a, b) => Number(b.status === 'RUNNING') - Number(a.status === 'RUNNING'));
 }
 
-interface EntryProps {
+interface EntryProps extends Pick<Props, 'shown' | 'chosen'> {
   readonly execution: ExecutionSummary;
   readonly list: readonly ExecutionSummary[];
-  readonly shown: string | null;
 }
 
 /** An execution, and below it those that it has started, in their order. */
-function Entry({ execution, list, shown }: EntryProps) {
+function Entry({ execution, list, shown, chosen }: EntryProps) {
   const { executionArn, title, name, startDate } = execution;
   const steps = list.filter(({ parent }) => parent === executionArn).reverse();
   return (
@@ -49,15 +50,16 @@ function Entry({ execution, list, shown }: EntryProps) {
       <a
         href={hashOf({ execution: executionArn, state: null })}
         aria-current={executionArn === shown ? 'true' : undefined}
+        onClick={chosen}
       >
-        <strong>{keepIdsWhole(title)}</strong>
+        <strong>{title}</strong>
         <Mark {...markOf(execution)} /> <small class="whole">{dateTimeOf(startDate)}</small>
         {!hasUuid(name) && <small>{name}</small>}
       </a>
       {steps.length > 0 && (
         <ul>
           {steps.map((step) => (
-            <Entry key={step.executionArn} execution={step} list={list} shown={shown} />
+            <Entry key={step.executionArn} execution={step} {...{ list, shown, chosen }} />
           ))}
         </ul>
       )}

@@ -1,8 +1,10 @@
 /** The step graph. The server lays out the SVG once; the browser updates the classes of the states. */
-import { useLayoutEffect, useRef } from 'preact/hooks';
+import type { ComponentChildren } from 'preact';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { elementId } from '../graph.ts';
 import type { StateProgress } from '../views.ts';
-import { useFollowing } from './following.ts';
+import { Sign } from './mark.tsx';
+import { createViewport, type Viewport } from './viewport.ts';
 import { countOf, stateLabel, stateMarks, stateWords } from './words.ts';
 
 interface Props {
@@ -11,42 +13,76 @@ interface Props {
   readonly states: readonly StateProgress[];
   readonly selected: string | null;
   readonly select: (state: string) => void;
+  /** The heading. */
+  readonly children: ComponentChildren;
 }
 
-export function StepGraph({ svg, error, states, selected, select }: Props) {
+const zoomStep = 1.3;
+
+export function StepGraph({ svg, error, states, selected, select, children }: Props) {
   const frame = useRef<HTMLDivElement>(null);
+  const viewport = useRef<Viewport | null>(null);
+  const [follows, setFollows] = useState(true);
+  const [size, setSize] = useState('');
   const latest = useRef(select);
   latest.current = select;
 
-  // Runs before the browser paints, so that the graph never appears without colours.
   useLayoutEffect(() => {
-    if (frame.current && svg !== null) draw(frame.current, svg, (name) => latest.current(name));
+    const element = frame.current as HTMLElement;
+    viewport.current = createViewport(element, () => setFollows(false));
+    const observer = new ResizeObserver(() => setSize(`${element.clientWidth} ${element.clientHeight}`));
+    observer.observe(element);
+    return () => observer.disconnect();
+  }, []);
+  // These run before the browser paints, so that the graph never appears without colours or out of sight.
+  useLayoutEffect(() => {
+    if (svg === null) frame.current?.replaceChildren();
+    else draw(frame.current as HTMLElement, svg, (name) => latest.current(name));
+    viewport.current?.follow();
   }, [svg]);
-  // Runs after each rendering, so that a graph that loads late gets its colours at once.
   useLayoutEffect(() => {
-    if (frame.current) colour(frame.current, states, selected);
-  }, [states, selected, svg]);
-  const [follows, setFollows] = useFollowing(frame, selected === null);
+    colour(frame.current as HTMLElement, states, selected);
+    if (follows && selected === null) viewport.current?.follow();
+  }, [states, selected, svg, follows, size]);
 
   return (
-    <div class="graph">
-      {error !== null && <p class="fault">{error}</p>}
-      {svg === null && error === null && <p class="quiet">Drawing the steps…</p>}
-      {/* biome-ignore lint/a11y/useSemanticElements: a fieldset is for forms */}
-      <div ref={frame} class="drawing" role="group" aria-label="Steps of the execution" />
-      <ul class="legend" aria-label="Legend">
-        {(['running', 'succeeded', 'failed', 'caught', 'aborted', 'waiting'] as const).map((status) => (
-          <li key={status} class={`mark ${status}`}>
-            <span aria-hidden="true">{stateMarks[status]}</span> {stateWords[status]}
-          </li>
-        ))}
-        <li class="follow">
-          <label>
+    <>
+      <div class="heading">
+        {children}
+        <div class="buttons">
+          <label class="tick">
             <input type="checkbox" checked={follows} onChange={() => setFollows(!follows)} /> Follow the running step
           </label>
+          <button
+            type="button"
+            class="small"
+            aria-label="Zoom out"
+            onClick={() => viewport.current?.zoomBy(1 / zoomStep)}
+          >
+            −
+          </button>
+          <button type="button" class="small" aria-label="Zoom in" onClick={() => viewport.current?.zoomBy(zoomStep)}>
+            +
+          </button>
+          <button type="button" class="small" onClick={() => viewport.current?.fit()}>
+            Fit
+          </button>
+        </div>
+      </div>
+      {error !== null && <p class="fault">{error}</p>}
+      {/* biome-ignore lint/a11y/useSemanticElements: a fieldset is for forms */}
+      <div ref={frame} class="drawing" role="group" aria-label="States of the execution" />
+      <ul class="legend" aria-label="Legend">
+        {(['running', 'succeeded', 'failed', 'caught', 'aborted'] as const).map((status) => (
+          <li key={status}>
+            <Sign status={status} /> {stateWords[status]}
+          </li>
+        ))}
+        <li class="after-error">
+          <Sign status="waiting" /> faint: only after an error
         </li>
       </ul>
-    </div>
+    </>
   );
 }
 
@@ -56,15 +92,10 @@ export function focusState(name: string): void {
 }
 
 const svgNamespace = 'http://www.w3.org/2000/svg';
-/** Below this share of its natural width the text is too small to read, so the graph scrolls instead. */
-const smallestScale = 0.75;
 
 function draw(frame: HTMLElement, text: string, select: (name: string) => void): void {
   const svg = new DOMParser().parseFromString(text, 'image/svg+xml').documentElement as unknown as SVGSVGElement;
-  const { width } = svg.viewBox.baseVal;
-  svg.removeAttribute('height');
-  svg.setAttribute('width', String(width));
-  svg.style.minWidth = `${width * smallestScale}px`;
+  for (const attribute of ['width', 'height', 'viewBox']) svg.removeAttribute(attribute);
   frame.replaceChildren(document.adoptNode(svg));
   for (const title of svg.querySelectorAll('title')) title.remove(); // they contain the node names of the DOT source
   for (const node of svg.querySelectorAll<SVGGElement>('.state')) {
@@ -86,7 +117,7 @@ function badge(box: DOMRect): SVGGElement {
   const group = document.createElementNS(svgNamespace, 'g');
   group.setAttribute('class', 'badge');
   group.setAttribute('aria-hidden', 'true');
-  group.setAttribute('transform', `translate(${box.x + box.width - 4} ${box.y - 2})`);
+  group.setAttribute('transform', `translate(${box.x + box.width + 2} ${box.y - 2})`);
   group.append(document.createElementNS(svgNamespace, 'rect'), document.createElementNS(svgNamespace, 'text'));
   return group;
 }
@@ -99,6 +130,8 @@ function colour(frame: HTMLElement, states: readonly StateProgress[], selected: 
     node.classList.toggle('selected', state.name === selected);
     node.setAttribute('aria-label', stateLabel(state));
     node.setAttribute('aria-pressed', String(state.name === selected));
+    const words = node.querySelector(':scope > text');
+    if (words && state.label) words.textContent = state.label;
     node.dataset.status = state.status;
     const text = state.status === 'waiting' ? '' : [stateMarks[state.status], countOf(state)].filter(Boolean).join(' ');
     fill(node.querySelector('.badge'), text);

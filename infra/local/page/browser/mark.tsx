@@ -9,3 +9,8 @@ export function Mark({ status, word }: { status: StateStatus; word: string }) {
     </span>
   );
 }
+
+/** A round sign, beside a text that has the status in words. */
+export function Sign({ status, sign = stateMarks[status] }: { status: StateStatus; sign?: string | undefined }) {
+  return <span class={`sign ${status}`} aria-hidden="true" data-sign={sign} />;
+}

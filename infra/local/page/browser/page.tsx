@@ -1,21 +1,23 @@
-/** The page: the cluster's health, its members, its executions, and the steps of one execution. */
+/** The page has three columns: the cluster, what to do and the operation, and its graph. The rest opens in dialogs. */
 
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { WayOut } from '../../../../tasks/shared/decide/wayOut.ts';
 import type { ExecutionSummary, LinksView, MembersView, StateMachineView } from '../views.ts';
-import { Alarms } from './alarms.tsx';
+import { sayWhatRuns } from './answers.ts';
 import { getJson, watch } from './api.ts';
-import { Execution, NoExecution } from './execution.tsx';
+import { Attention } from './attention.tsx';
+import { Button } from './button.tsx';
+import { Cluster } from './cluster.tsx';
+import { Dialog } from './dialog.tsx';
 import { Executions } from './executions.tsx';
+import { GraphPane } from './graphPane.tsx';
 import { Header } from './header.tsx';
-import { Links } from './links.tsx';
 import { useLoaded } from './loaded.ts';
-import { Members } from './members.tsx';
+import { NoOperation, Operation } from './operation.tsx';
 import { useSelection } from './selection.ts';
-import { chooseShown } from './shown.ts';
-import { StartForm } from './start.tsx';
+import { chooseShown, findOperation } from './shown.ts';
+import { StartDialog, type Wish } from './start.tsx';
+import { KnownMembers } from './text.tsx';
 import { useMayChange } from './token.ts';
-import { WaysOut } from './waysOut.tsx';
 
 /** Polling interval during the deployment: no event announces the first state machine. */
 const emptyPollMs = 2000;
@@ -24,68 +26,96 @@ export function Page() {
   const { version, refresh, members, links, connected } = useServer();
   const [selection, select] = useSelection();
   const mayChange = useMayChange();
-  const [choice, setChoice] = useState<{ way: WayOut } | null>(null);
-  const machines = useLoaded('/api/state-machines', version, getJson<{ stateMachines: StateMachineView[] }>);
-  const executions = useLoaded('/api/executions', version, getJson<{ executions: ExecutionSummary[] }>);
-  const list = executions.value?.executions ?? [];
-  const known = machines.value?.stateMachines ?? [];
-  const hasRegions = (links?.regions.length ?? 1) > 1;
-  const held = members?.upkeep.lock?.held ?? null;
-  const shown = selection.execution ?? chooseShown(list, held?.holder);
+  const [wish, setWish] = useState<Wish | null>(null);
+  const [showsHistory, setShowsHistory] = useState(false);
+  const { machines, executions, list, readList } = useLists(version, connected, refresh);
+  const upkeep = members?.upkeep;
+  const held = upkeep?.lock?.held ?? null;
+  const hasHome = upkeep?.awayHome === undefined;
+  const mayStart = mayChange && hasHome;
+  const shown = hasHome ? (selection.execution ?? chooseShown(list, held?.holder)) : null;
   const running = held?.status === 'RUNNING' ? held.holder : null;
   // It replaces its dry run, or an older execution, unless the operator is reading the details of a state.
-  useNewOperation(members?.upkeep.lock ? running : undefined, () => {
+  useNewOperation(upkeep?.lock ? running : undefined, () => {
     if (selection.state === null) select({ execution: null, state: null });
   });
 
+  function showStarted(execution: string): void {
+    setWish(null);
+    select({ execution, state: null });
+    // The dialog first returns the focus to its button.
+    setTimeout(() => document.querySelector<HTMLElement>('.operation')?.focus());
+  }
+
+  return (
+    <KnownMembers.Provider value={members?.members ?? []}>
+      <Header view={members} connected={connected}>
+        {hasHome && <Button act={() => setShowsHistory(true)}>History</Button>}
+        {mayStart && <Button act={() => setWish({})}>New operation</Button>}
+      </Header>
+      <main class={shown === null ? undefined : 'with-graph'}>
+        <Cluster view={members} links={links} executions={readList} mayChange={mayChange} />
+        <div class="work">
+          {members && (
+            <Attention view={members} executions={readList} mayChange={mayChange} wish={mayStart ? setWish : null} />
+          )}
+          {shown === null ? (
+            <NoOperation isKnown={executions.value !== null} awayHome={upkeep?.awayHome} />
+          ) : (
+            <Operation
+              arn={findOperation(list, shown)}
+              runs={members && sayWhatRuns(members, readList)}
+              {...{ version, mayChange, held }}
+            />
+          )}
+        </div>
+        {shown !== null && (
+          <GraphPane
+            arn={shown}
+            version={version}
+            state={selection.state}
+            select={(state, of) =>
+              select({ execution: state === null ? selection.execution && findOperation(list, shown) : of, state })
+            }
+          />
+        )}
+      </main>
+      {showsHistory && (
+        <Dialog title="History" close={() => setShowsHistory(false)}>
+          <Executions
+            list={executions.value?.executions ?? null}
+            error={executions.error}
+            shown={shown}
+            chosen={() => setShowsHistory(false)}
+          />
+        </Dialog>
+      )}
+      {wish !== null && members !== null && machines.value !== null && (
+        <StartDialog
+          machines={machines.value.stateMachines}
+          view={members}
+          regions={links?.regions ?? []}
+          started={showStarted}
+          close={() => setWish(null)}
+          {...{ wish, version }}
+        />
+      )}
+    </KnownMembers.Provider>
+  );
+}
+
+/** `readList` is null while the executions are unknown. */
+function useLists(version: number, connected: boolean, refresh: () => void) {
+  const machines = useLoaded('/api/state-machines', version, getJson<{ stateMachines: StateMachineView[] }>);
+  const executions = useLoaded('/api/executions', version, getJson<{ executions: ExecutionSummary[] }>);
+  const list = executions.value?.executions ?? [];
   useEffect(() => {
     if (list.length > 0) return;
     const timer = setInterval(refresh, emptyPollMs);
     return () => clearInterval(timer);
   }, [list.length, refresh]);
-
-  return (
-    <>
-      <Header
-        view={members}
-        executions={executions.value === null || (connected && executions.error !== null) ? null : list}
-        connected={connected}
-        hasRegions={hasRegions}
-      >
-        <WaysOut upkeep={members?.upkeep} choose={mayChange ? (way) => setChoice({ way }) : null} />
-      </Header>
-      <main>
-        <div class="columns">
-          <div class="side">
-            <Alarms alarms={members?.upkeep.alarms ?? []} />
-            <Executions list={executions.value?.executions ?? null} error={executions.error} shown={shown} />
-            {mayChange ? (
-              <StartForm machines={known} choice={choice} started={(execution) => select({ execution, state: null })} />
-            ) : (
-              <ReadOnlyNotice />
-            )}
-          </div>
-          {shown === null ? (
-            <NoExecution isKnown={executions.value !== null} />
-          ) : (
-            <Execution
-              arn={shown}
-              version={version}
-              mayChange={mayChange}
-              held={held}
-              state={selection.state}
-              select={(state, of) => select({ execution: state === null ? selection.execution : of, state })}
-            />
-          )}
-        </div>
-        <Members members={members?.members ?? null} upkeep={members?.upkeep ?? null} hasRegions={hasRegions} />
-        {links !== null && <Links view={links} members={members?.members ?? []} mayChange={mayChange} />}
-      </main>
-      <footer>
-        JSON API: <a href="/api">/api</a>
-      </footer>
-    </>
-  );
+  const isUnknown = executions.value === null || (connected && executions.error !== null);
+  return { machines, executions, list, readList: isUnknown ? null : list };
 }
 
 /**
@@ -99,19 +129,6 @@ function useNewOperation(running: string | null | undefined, leave: () => void):
     if (running !== null && known.current !== undefined && known.current !== running) leave();
     known.current = running;
   });
-}
-
-/** Shown instead of the form. */
-function ReadOnlyNotice() {
-  return (
-    <section class="start" aria-labelledby="start">
-      <h2 id="start">Start an execution</h2>
-      <p class="quiet">
-        This page is read-only. To make changes, open the URL that the cluster printed at its start. It is also in
-        endpoints.json.
-      </p>
-    </section>
-  );
 }
 
 /** Subscribes to the server. `version` increases with every change; `refresh` increases it without one. */

@@ -16,7 +16,7 @@ export function hashOf({ execution, state }: Selection): string {
 
 export function selectionOf(hash: string): Selection {
   const query = new URLSearchParams(hash.replace(/^#/, ''));
-  return { execution: query.get('execution'), state: query.get('state') };
+  return { execution: query.get('execution') || null, state: query.get('state') };
 }
 
 export function useSelection(): readonly [Selection, (selection: Selection) => void] {

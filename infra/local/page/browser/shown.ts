@@ -1,4 +1,5 @@
 /** Chooses the execution that the page shows by itself. Pure. */
+import { startedBy } from '../validate.ts';
 import type { ExecutionSummary } from '../views.ts';
 
 /**
@@ -16,4 +17,10 @@ export function chooseShown(list: readonly ExecutionSummary[], holder: string | 
   return (
     (list.find(({ executionArn }) => executionArn === holder) ?? findLatest(list) ?? list[0])?.executionArn ?? null
   );
+}
+
+/** Returns the execution that an operator thinks of: for a hop, its upgrade. */
+export function findOperation(list: readonly ExecutionSummary[], arn: string): string {
+  const execution = list.find(({ executionArn }) => executionArn === arn);
+  return (execution && startedBy(execution.stateMachineArn) !== null && execution.parent) || arn;
 }

@@ -1,3 +1,9 @@
+import { createContext } from 'preact';
+import { useContext } from 'preact/hooks';
+import { getMachineName } from '../../../../tasks/shared/decide/redrive.ts';
+import { shortName } from '../../../cli/shared/memberNames.ts';
+import type { MemberView } from '../views.ts';
+import { hashOf } from './selection.ts';
 import { pretty } from './words.ts';
 
 /** Shows a titled block of JSON or plain text, or nothing if there is none. */
@@ -11,9 +17,31 @@ export function Text({ title, json }: { title: string; json: string | null }) {
   );
 }
 
-/** A browser would break an instance's id, a region or a layout such as 4 + 1. */
-export function keepIdsWhole(text: string) {
-  return text
-    .split(/(\bi-[0-9a-f]+|\b[a-z]{2}-[a-z]+-\d|\d \+ \d)/)
-    .map((part, index) => (index % 2 === 0 ? part : <span class="whole">{part}</span>));
+/** The members, whose zones are part of their short names. */
+export const KnownMembers = createContext<readonly MemberView[]>([]);
+
+/** @param zone for an instance that may be gone */
+export function MemberName({ id, zone }: { id: string; zone?: string | undefined }) {
+  const members = useContext(KnownMembers);
+  const place = zone ?? members.find(({ instanceId }) => instanceId === id)?.zone;
+  const ids = members.map(({ instanceId }) => instanceId);
+  return (
+    <span class="name" title={id}>
+      {shortName(id, place, ids)}
+    </span>
+  );
+}
+
+const names =
+  /(\barn:\S+:execution:[^\s,;]*[^\s,;.:]|\bi-[0-9a-f]{8,}\b|\b[a-z]{2}-[a-z]+-\d[a-z]?|\d \+ \d(?: \+ \d)?)/;
+
+/** Shows a sentence with the short names of members and executions. A region or a layout stays on one line. */
+export function Sentence({ text }: { text: string }) {
+  return <>{text.split(names).map((part, index) => (index % 2 === 0 ? part : <Name text={part} />))}</>;
+}
+
+function Name({ text }: { text: string }) {
+  if (text.startsWith('i-')) return <MemberName id={text} />;
+  if (!text.startsWith('arn:')) return <span class="whole">{text}</span>;
+  return <a href={hashOf({ execution: text, state: null })}>{getMachineName(text)}</a>;
 }

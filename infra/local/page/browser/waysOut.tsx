@@ -1,57 +1,52 @@
-/** The ways out of a halt. A button only fills in the form, so that the operator reads the input before it starts. */
+/** The ways out. A button only opens the form, so that the operator reads the plan before the start. */
 
-import { useState } from 'preact/hooks';
-import { formatInput, type WayOut } from '../../../../tasks/shared/decide/wayOut.ts';
+import { isUnlock, type WayOut } from '../../../../tasks/shared/decide/wayOut.ts';
 import { formatCommand } from '../heldLock.ts';
 import type { UpkeepView } from '../views.ts';
+import { Button, CopyButton } from './button.tsx';
+import type { Wish } from './start.tsx';
+import { Sentence } from './text.tsx';
+import { capitalized } from './words.ts';
 
 interface Props {
-  /** Undefined until it has been read. */
-  readonly upkeep: UpkeepView | undefined;
+  readonly upkeep: UpkeepView;
   /** Null on a read-only page. */
-  readonly choose: ((way: WayOut) => void) | null;
+  readonly wish: ((wish: Wish) => void) | null;
 }
 
-export function WaysOut({ upkeep, choose }: Props) {
-  const [copyResult, setCopyResult] = useState('');
-  const ways = upkeep?.lock?.held?.ways ?? upkeep?.waysWithoutLock ?? [];
-  if (upkeep === undefined || ways.length === 0) return null;
-  const unlockCommand = formatCommand('unlock', upkeep);
-
-  /** `unlock` has no state machine, and so no form. */
-  function copyUnlockCommand(): void {
-    navigator.clipboard.writeText(unlockCommand).then(
-      () => setCopyResult('The command is copied. Run it in a terminal.'),
-      () => setCopyResult('Run this command in a terminal.'),
-    );
-  }
-
+export function WaysOut({ upkeep, wish }: Props) {
+  const ways = upkeep.lock?.held?.ways ?? upkeep.waysWithoutLock ?? [];
+  if (ways.length === 0) return null;
   return (
     <ol class="ways" aria-label="Ways out, the best first">
-      {ways.map((way, at) => {
-        const { machine, input, goal, remark } = way;
-        const label = goal.charAt(0).toUpperCase() + goal.slice(1);
-        return (
-          <li key={goal}>
-            {choose === null ? (
-              <strong>{label}</strong>
-            ) : (
-              <button
-                type="button"
-                class={at === 0 ? 'primary' : ''}
-                onClick={() => (machine === null ? copyUnlockCommand() : choose(way))}
-              >
-                {label}…
-              </button>
-            )}
-            <small>
-              <code>{machine === null ? unlockCommand : `${machine} ${formatInput(input)}`}</code>
-            </small>
-            {machine === null && <small role="status">{copyResult}</small>}
-            {remark && <small>{remark}.</small>}
-          </li>
-        );
-      })}
+      {ways.map((way, at) => (
+        <li key={way.goal}>
+          <Way way={way} isBest={at === 0} {...{ upkeep, wish }} />
+        </li>
+      ))}
     </ol>
+  );
+}
+
+function Way({ way, isBest, upkeep, wish }: Props & { way: WayOut; isBest: boolean }) {
+  const goal = <Sentence text={capitalized(way.goal)} />;
+  if (way.machine !== null && wish !== null) {
+    const isSafe = !way.isFinal && ['resume', 'back'].includes(way.kind);
+    return (
+      <Button kind={isBest && isSafe ? 'primary' : ''} act={() => wish({ way })}>
+        {goal}…{way.isFinal && <small class="fault"> This cannot be undone.</small>}
+      </Button>
+    );
+  }
+  const command = isUnlock(way) ? formatCommand('unlock', upkeep) : null;
+  return (
+    <p>
+      <strong>{goal}.</strong> {way.remark && <Sentence text={`${way.remark}. `} />}
+      {command && (
+        <>
+          <code>{command}</code> <CopyButton text={command} what="the command" />
+        </>
+      )}
+    </p>
   );
 }

@@ -3,6 +3,7 @@
 import { splitSummary, withoutLockAdvice } from '../../../../tasks/shared/decide/explanation.ts';
 import { stateNames } from '../../../../workflows/states/stateNames.ts';
 import { durationText } from '../../../cli/shared/text.ts';
+import { executionStatus } from '../executionStatus.ts';
 import { formatCommand, type HeldLock, isKept, type Located } from '../heldLock.ts';
 import type { ExecutionSummary, ExecutionView, MemberView, StateProgress, StateStatus, UpkeepView } from '../views.ts';
 
@@ -24,20 +25,14 @@ export const stateWords: Readonly<Record<StateStatus, string>> = {
   aborted: 'stopped',
 };
 
-/** Returns the state status that corresponds to an execution's status, for its colour and mark. */
-export function executionStatus(status: string): StateStatus {
-  if (status === 'RUNNING' || status === 'PENDING_REDRIVE') return 'running';
-  if (status === 'SUCCEEDED') return 'succeeded';
-  return status === 'ABORTED' ? 'aborted' : 'failed';
-}
-
 /** Returns the colour and the word for an execution. */
-export function markOf({ status, isDryRun, missed, isRefused, parent }: ExecutionSummary): {
+export function markOf({ status, isDryRun, missed, isRefused, parent, result }: ExecutionSummary): {
   readonly status: StateStatus;
   readonly word: string;
 } {
   if (missed !== undefined) return { status: 'failed', word: 'Incomplete' };
   if (isRefused) return { status: 'aborted', word: parent === null ? 'Refused' : 'Skipped' };
+  if (result !== undefined) return { status: result.startsWith('Nothing') ? 'waiting' : 'succeeded', word: result };
   if (isDryRun && status === 'SUCCEEDED') return { status: 'waiting', word: 'Planned' };
   return { status: executionStatus(status), word: executionWords[status] ?? status };
 }
@@ -60,7 +55,7 @@ export function countOf({ iterations, outOf, visits }: StateProgress): string {
 export function stateLabel(state: StateProgress): string {
   const count = countOf(state);
   const retries = state.retries > 0 ? `, ${state.retries} ${state.retries === 1 ? 'retry' : 'retries'}` : '';
-  return `${state.name}: ${stateWords[state.status]}${count === '' ? '' : `, ${count.replace('/', ' of ')} done`}${retries}`;
+  return `${state.label ?? state.name}: ${stateWords[state.status]}${count === '' ? '' : `, ${count.replace('/', ' of ')} done`}${retries}`;
 }
 
 /**
@@ -80,7 +75,7 @@ export function statusLine(view: ExecutionView): string {
   return `${describePlace(view)}${took}${why ? `. ${why}` : ''}`;
 }
 
-/** Returns the first sentence of a halt's summary. The header has the advice that applies now. */
+/** Returns the first sentence of a halt's summary. The page has the advice that applies now. */
 function removeAdvice(summary: string): string {
   // The quoted name of an alarm can contain a full stop.
   return /^((?:"[^"]*"|[^"])*?\.) /s.exec(summary)?.[1] ?? summary;
@@ -111,10 +106,10 @@ export function describePlace({ status, states }: ExecutionView): string {
   return `${executionWords[status] ?? status}${where && status !== 'SUCCEEDED' ? ` in ${where.name}` : ''}`;
 }
 
-function describeSuccess({ states, redrives }: ExecutionView): string {
+function describeSuccess({ states, redrives, result = 'Succeeded' }: ExecutionView): string {
   const hasPaused = states.some(({ name, status }) => name === stateNames.upgradePaused && status === 'succeeded');
   if (hasPaused) return 'Paused with the lock held';
-  return redrives === 0 ? 'Succeeded' : 'Redriven, and succeeded';
+  return redrives === 0 ? result : 'Redriven, and succeeded';
 }
 
 /** Times are in UTC, as in the commands and the logs. */
@@ -171,3 +166,7 @@ export function executionNamed(holder: string): string {
   const [, machine, name] = /:execution:([^:]+):([^:]+)$/.exec(holder) ?? [];
   return machine === undefined ? holder : `${machine} ${name}`;
 }
+
+/** Names such as `etcd` and `i-0abc` keep their spelling. */
+export const capitalized = (text: string): string =>
+  text.replace(/^(?!etcd\b)[a-z](?=[a-z]*(?:[ ,]|$))/, (first) => first.toUpperCase());

@@ -27,14 +27,17 @@ function withInstances(instances: readonly InstanceFacts[], more: Partial<GroupF
   return { ...healthy, group: { ...healthy.group, instances, ...more } };
 }
 
-const judgeOnPage = (facts: StatusFacts) => showOnPage(facts).health;
+const readProblemOnPage = (facts: StatusFacts) => showOnPage(facts).upkeep.problems[0]?.text;
 
 test('with all instances stopped, the first line has the command, everywhere', () => {
   const facts = withInstances([...all(stopped), ...successors]);
   const expected = /^.*stopped.*kept.*start-instances --instance-ids i-00000001 i-00000002 i-00000003 --region/;
   expect(statusText(facts, problemsOf(facts))).toMatch(expected);
   expect(statusOutcome(facts, problemsOf(facts), String).details?.[0]).toMatch(expected);
-  expect(judgeOnPage(facts)).toEqual({ verdict: 'down', summary: expect.stringMatching(expected) });
+  expect([showOnPage(facts).health.verdict, readProblemOnPage(facts)]).toEqual([
+    'down',
+    expect.stringMatching(expected),
+  ]);
 });
 
 test.each([
@@ -92,13 +95,13 @@ test.each<[string, StatusFacts, string, RegExp]>([
   ],
 ])('%s', (_, facts, heading, text) => {
   expect(problemsOf(facts)[0]).toEqual({ heading, text: expect.stringMatching(text) });
-  expect(judgeOnPage(facts).summary).toMatch(text);
+  expect(readProblemOnPage(facts)).toMatch(text);
 });
 
 test('detached members that serve are not called dead', () => {
   const facts = withInstances(withoutStrays([...all({ lifecycleState: 'Detached' }), ...successors]));
   expect(statusText(facts, problemsOf(facts))).not.toMatch(/dead-member|quorum-at-risk|all-members-lost/);
-  expect(judgeOnPage(facts)).toEqual({ verdict: 'degraded', summary: expect.stringContaining('3 of 3') });
+  expect(showOnPage(facts).health).toMatchObject({ verdict: 'degraded', summary: expect.stringContaining('3 of 3') });
 });
 
 test('a failure of Systems Manager during a replacement is no reason to stop an instance', () => {

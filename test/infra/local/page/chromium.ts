@@ -1,7 +1,6 @@
 /** Opens the page in Chromium, with executions that the test advances. */
 import { mkdirSync } from 'node:fs';
 import { afterAll, beforeAll, describe, test } from '@jest/globals';
-import { build } from 'esbuild';
 import { type Browser, type BrowserContextOptions, chromium, type Locator, type Page } from 'playwright-core';
 import { startPage } from '../../../../infra/local/page/server.ts';
 import { chromiumOrInstall } from '../../../chromium.ts';
@@ -98,11 +97,4 @@ async function until(page: Page, expression: string): Promise<void> {
     if (Date.now() > end) throw new Error(`still not true after ${deadlineMs} ms: ${expression.slice(-200)}`);
     await new Promise((resolve) => setTimeout(resolve, 20));
   }
-}
-
-/** Bundles a script of browser/, which is type-checked with the DOM's types, unlike the rest of the project. */
-export async function bundled(name: string): Promise<string> {
-  const entry = new URL(`./browser/${name}.ts`, import.meta.url).pathname;
-  const built = await build({ entryPoints: [entry], bundle: true, format: 'iife', globalName: name, write: false });
-  return built.outputFiles[0]?.text ?? '';
 }

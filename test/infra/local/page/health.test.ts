@@ -3,12 +3,13 @@ import { expect, test } from '@jest/globals';
 import type { Description } from '../../../../agent/protocol.ts';
 import type { GroupFacts, StatusFacts } from '../../../../infra/cli/status/facts.ts';
 import { problemsOf } from '../../../../infra/cli/status/problems.ts';
+import { verdictOf } from '../../../../infra/cli/status/summary.ts';
 import { sayWhatToDo } from '../../../../infra/local/page/browser/answers.ts';
 import { sayWhichMember } from '../../../../infra/local/page/browser/changedMember.ts';
-import { clusterHealth } from '../../../../infra/local/page/health.ts';
+import { clusterHealth, withClientCuts } from '../../../../infra/local/page/health.ts';
 import { upkeepWithoutStatus } from '../../../../infra/local/page/upkeep.ts';
 import { partly } from '../../../partly.ts';
-import { agent, healthy, instance, leader } from '../../cli/status/healthy.ts';
+import { agent, healthy, instance } from '../../cli/status/healthy.ts';
 import { showOnPage } from './statusOnPage.ts';
 
 type Change = Partial<Description> | null;
@@ -26,7 +27,7 @@ const differing = { text: 'the data differs', heading: 'members-hold-different-d
 
 test('a cluster without a problem is healthy', () => {
   const view = showOnPage(healthy);
-  expect(view.health).toEqual({ verdict: 'healthy', summary: `3 of 3 members healthy, leader ${leader}` });
+  expect(view.health).toMatchObject({ verdict: 'healthy', summary: expect.stringContaining('3 of 3') });
   expect(sayWhatToDo(view, []).word).toBe('No');
 });
 
@@ -47,9 +48,10 @@ test.each<[string, string, StatusFacts]>([
   ['no answer of etcd', 'unknown', withAll(late)],
   ['no bootstrap yet', 'starting', { ...withAll(stopped), bootstrap: null }],
   ['no adoption yet', 'starting', { ...withAll(stopped), adoption: 'none' }],
-])('with %s, it is %s, and shows the first problem of the status', (_, verdict, facts) => {
+])('with %s, it is %s, in the words of the status', (_, verdict, facts) => {
   const view = showOnPage(facts);
-  expect(view.health).toEqual({ verdict, summary: expect.stringContaining(problemsOf(facts)[0]?.text ?? '?') });
+  const { word, text } = verdictOf(facts, problemsOf(facts));
+  expect(view.health).toEqual({ verdict, word, summary: text });
   expect(sayWhatToDo(view, []).word).not.toBe('No');
 });
 
@@ -104,12 +106,32 @@ test.each<[string, Partial<StatusFacts>, Change, string]>([
   expect(showOnPage({ ...facts, lock, ...more }).health.verdict).toBe(verdict);
 });
 
-test('without the home region, the verdict tells whether the other members have a leader', () => {
-  const why = { text: 'the home region is away', heading: 'aws-service-not-answering' } as const;
-  const upkeep = { ...upkeepWithoutStatus(why), awayHome: 'eu-west-1' };
-  const { members } = showOnPage(healthy);
-  const withoutLeader = members.map((one) => ({ ...one, role: null }));
-  const silent = withoutLeader.map((one) => ({ ...one, health: 'unknown' as const }));
-  const verdicts = [members, withoutLeader, silent].map((some) => clusterHealth(some, upkeep).verdict);
-  expect(verdicts).toEqual(['degraded', 'down', 'unknown']);
+test.each<[string, StatusFacts]>([
+  ['degraded', withAgents(null, {}, {})],
+  [
+    'down',
+    withAgents({ ...late, seesNoLeader: true, member: member && { ...member, leaderId: null } }, stopped, stopped),
+  ],
+  ['unknown', withAll(null)],
+])('without the home region, the agents tell that the cluster is %s', (verdict, { group }) => {
+  const why = { text: 'the home region is away', heading: 'home-region-silent' } as const;
+  const summary = expect.stringMatching(/clients are/);
+  expect(clusterHealth(upkeepWithoutStatus(why, group.instances))).toMatchObject({ verdict, summary });
+});
+
+test('a cut between the clients and their members is not healthy', () => {
+  const { members, upkeep } = showOnPage(healthy);
+  const judge = (from: string, ...places: string[]) => {
+    const links = places.map((to) => ({ from, to, cut: true, delayMs: 0, jitterMs: 0 }));
+    return clusterHealth(withClientCuts(upkeep, members, links)).verdict;
+  };
+  const ids = members.map(({ instanceId }) => instanceId);
+  expect(judge('eu-west-1', ...ids.slice(0, 1))).toBe('degraded');
+  expect(judge('eu-west-1', ...ids)).toBe('down');
+  expect(judge('s3', ...ids)).toBe('healthy');
+});
+
+test('an alarm that outlasts its cause asks for nothing now', () => {
+  const alarm = { id: 'NoLeader', name: 'n', problem: '', heading: 'no-leader', since: '2026-01-01' };
+  expect(sayWhatToDo(showOnPage({ ...healthy, alarms: { on: [alarm], unread: [] } }), []).word).toBe('Not now');
 });

@@ -3,7 +3,9 @@
 import { expect } from '@jest/globals';
 import type { Page } from 'playwright-core';
 import { failed, half, rest } from './bootstrap.ts';
-import { bundled, describeInChromium } from './chromium.ts';
+import { bundled } from './bundled.ts';
+import { describeInChromium } from './chromium.ts';
+import { button, expectAnswers } from './questions.ts';
 import { inOrder, machineCalled, member } from './rehearsal.ts';
 
 /** Expects that the page does not scroll horizontally. */
@@ -23,7 +25,7 @@ describeInChromium('the page in Chromium', (see) => {
     await shot('running-1280');
     rest(rehearsal, arn, waiting);
     await stateIs('Cluster created', 'succeeded');
-    await page.getByRole('status', { name: 'Execution status' }).getByText('Succeeded after').waitFor();
+    await expectAnswers(page, { running: /Succeeded after/ });
     const states = await page.locator('.state').evaluateAll((all) => all.map((one) => one.getAttribute('data-status')));
     expect(states.sort()).toEqual([...Array(7).fill('succeeded'), 'waiting'].sort());
     expect(await page.evaluate('window.notReloaded')).toBe(true);
@@ -35,6 +37,7 @@ describeInChromium('the page in Chromium', (see) => {
     'shows input, output and history of a selected state, and keeps the selection in the URL',
     async ({ page, rehearsal, node, shot, faults }) => {
       half(rehearsal, rehearsal.start('first'));
+      await button(page, 'Fit').click();
       await node('Wait until the instances are in service').click();
       const details = page.getByRole('region', { name: 'Wait until the instances are in service' });
       await details.getByText('"instances": 3').waitFor();
@@ -51,7 +54,7 @@ describeInChromium('the page in Chromium', (see) => {
   see('can be used with the keyboard alone', async ({ page, rehearsal, stateIs, until, faults }) => {
     half(rehearsal, rehearsal.start('first'));
     await stateIs('Already created?', 'succeeded');
-    await page.getByRole('link', { name: 'History as JSON' }).focus();
+    await button(page, 'Fit').focus();
     const reached = new Set<string>();
     while (!reached.has('Already created?: succeeded')) {
       await page.keyboard.press('Tab');
@@ -69,14 +72,13 @@ describeInChromium('the page in Chromium', (see) => {
   });
 
   see('updates the members', async ({ page, rehearsal }) => {
-    const health = page.getByRole('status', { name: 'Cluster health' });
-    await health.getByText('3 of 3 members healthy, leader etcd-1').waitFor();
+    await expectAnswers(page, { well: /3 of 3 voters up/ });
     rehearsal.setMembers([
       member(1),
       member(2),
       member(3, { health: 'unhealthy', reasons: ['NOSPACE alarm is active'] }),
     ]);
-    await health.getByText('2 of 3 members healthy, leader etcd-1').waitFor();
+    await button(page, /etcd-3.*unhealthy/).click();
     await page
       .getByRole('row', { name: /etcd-3/ })
       .getByText('NOSPACE alarm is active')
@@ -88,14 +90,15 @@ describeInChromium('the page in Chromium', (see) => {
   });
 
   see('shows the lock, the state of DNS and the findings of housekeeping', async ({ page, rehearsal, shot }) => {
-    const upkeep = page.getByLabel('Upkeep');
+    await button(page, 'Details').click();
+    const upkeep = page.getByRole('dialog').getByLabel('Upkeep');
     await upkeep.getByText('in sync').waitFor();
     await upkeep.getByText('free').waitFor();
     await upkeep.getByText('What can be restored').click();
     await upkeep.getByText('The bucket has no backup yet.').waitFor();
     const holder = 'arn:aws:states:eu-west-1:123456789012:execution:etcd-night-RotateInstances:monday';
     rehearsal.setUpkeep({
-      problems: [],
+      ...inOrder,
       alarms: [
         { id: 'DeadMember', name: 'n', problem: 'not removed', heading: 'dead-member', since: '2026-01-01T00:00:00Z' },
       ],
@@ -107,7 +110,7 @@ describeInChromium('the page in Chromium', (see) => {
     rehearsal.setMembers([member(1), member(2, { database: { bytes: 1.7 * 1024 ** 3, quotaBytes: 2 * 1024 ** 3 } })]);
     await upkeep.getByText('rotation: etcd-night-RotateInstances monday').waitFor();
     await upkeep.getByText('another cluster has the names').waitFor();
-    await page.getByLabel('Alarms').getByText('DeadMember').waitFor();
+    await page.getByText('Alarm DeadMember').waitFor();
     await upkeep.getByText('2 found').waitFor();
     await upkeep.getByText('the instance of i-3 is gone').waitFor();
     await page
@@ -149,9 +152,11 @@ describeInChromium('the page in Chromium', (see) => {
         lock: { held: { holder: outer, purpose: 'RollingUpgrade', takenAt, status: 'FAILED' } },
       });
       rehearsal.setMembers([member(1), member(2), member(3)]);
-      const upkeep = page.getByLabel('Upkeep');
+      await button(page, 'Details').click();
+      const upkeep = page.getByRole('dialog').getByLabel('Upkeep');
       await upkeep.getByText('kept').waitFor();
       await upkeep.getByText('npx etcd-appliance status').waitFor();
+      await page.keyboard.press('Escape');
       await page.getByRole('link', { name: 'Show the outer steps' }).click();
       const link = page.getByRole('link', { name: 'etcd-UpgradeHop inner', exact: true });
       await link.waitFor();
@@ -163,35 +168,33 @@ describeInChromium('the page in Chromium', (see) => {
   );
 
   see(
-    'follows the running step inside the graph, until the user scrolls that',
-    async ({ page, rehearsal, stateIs, until }) => {
+    'follows the running step, until the user drags or zooms the graph, and fits it',
+    async ({ page, rehearsal, node, stateIs, until }) => {
       const arn = rehearsal.start('first');
       const waiting = half(rehearsal, arn);
       await stateIs('Wait until the member is healthy', 'running, 2 of 3 done');
-      const scrolled = `document.querySelector('.drawing').scrollTop`;
-      await until(
-        `${scrolled} > 0 && document.querySelector('.running.kind-task').getBoundingClientRect().bottom <= innerHeight`,
-      );
-      expect(await page.evaluate('scrollY')).toBe(0);
-      const follows = page.getByLabel('Follow the running step');
-      await page.locator('.drawing').hover();
-      await page.mouse.wheel(0, -5_000);
-      await until(`${scrolled} === 0 && !document.querySelector('.follow input').checked`);
-      rehearsal.setMembers([member(1), member(2)]);
-      await page.getByText('2 of 2 members healthy').waitFor();
-      expect([await follows.isChecked(), await page.evaluate(scrolled)]).toEqual([false, 0]);
-      rest(rehearsal, arn, waiting);
-    },
-    { viewport: { width: 1280, height: 550 } },
-  );
+      const areInSight = (selector: string) => `[...document.querySelectorAll('${selector}')].every((state) => {
+        const [inner, outer] = [state, document.querySelector('.drawing')].map((one) => one.getBoundingClientRect());
+        return inner.top >= outer.top && inner.bottom <= outer.bottom;
+      })`;
+      await until(areInSight('.running.kind-task'));
+      expect(await page.evaluate(areInSight('.state'))).toBe(false);
 
-  see(
-    "keeps the cluster's health in sight at the end of the page",
-    async ({ page, until }) => {
-      await page.getByRole('row', { name: /etcd-3/ }).waitFor();
-      await page.evaluate('scrollTo(0, 100000)');
-      await until('scrollY > 200');
-      expect((await page.getByRole('status', { name: 'Cluster health' }).boundingBox())?.y).toBeGreaterThanOrEqual(0);
+      const measure = async () => ({ x: 0, width: 0, ...(await node('Already created?').boundingBox()) });
+      const before = await measure();
+      await page.locator('.drawing').hover({ position: { x: 10, y: 10 } });
+      await page.mouse.down();
+      await page.locator('.drawing').hover({ position: { x: 110, y: 10 } });
+      await page.mouse.up();
+      rest(rehearsal, arn, waiting);
+      await stateIs('Cluster created', 'succeeded');
+      expect(await page.getByLabel('Follow the running step').isChecked()).toBe(false);
+      expect((await measure()).x).toBeCloseTo(before.x + 100, 0);
+
+      await button(page, 'Zoom in').click();
+      expect((await measure()).width).toBeGreaterThan(before.width);
+      await button(page, 'Fit').click();
+      await until(areInSight('.state'));
     },
     { viewport: { width: 1280, height: 400 } },
   );
@@ -214,7 +217,8 @@ describeInChromium('the page in Chromium', (see) => {
       await page.getByRole('heading', { name: 'Downgrade from 3.7.4 to 3.6.17' }).waitFor();
       const held = { holder: arn, purpose: 'RollingUpgrade', takenAt: '2026-01-01T23:30:00.000Z', status: 'RUNNING' };
       rehearsal.setUpkeep({ ...inOrder, lock: { held } });
-      await page.getByText('since 2026-01-01 23:30:00 UTC').waitFor();
+      await button(page, 'Details').click();
+      await page.getByRole('dialog').getByText('since 2026-01-01 23:30:00 UTC').waitFor();
     },
     { timezoneId: 'Asia/Tokyo' },
   );
@@ -226,7 +230,7 @@ describeInChromium('the page in Chromium', (see) => {
     await stateIs('Each member', 'failed, but continued, 2 of 3 done');
     await stateIs('Bootstrap failed', 'failed');
     await node('Wait until the member is healthy').click();
-    await page.getByText('etcd-3 lists 2 members', { exact: true }).waitFor();
+    await page.locator('.details').getByText('etcd-3 lists 2 members', { exact: true }).waitFor();
     await shot('failed-1280');
   });
 

@@ -5,7 +5,8 @@ import type { Problem } from '#model/reports/problems.ts';
 import { parentField } from '../../../../tasks/input/machineInput.ts';
 import { partly } from '../../../partly.ts';
 import { describeInChromium } from './chromium.ts';
-import { expectAnswers, laptop } from './questions.ts';
+import { inspect, laptop } from './looks.ts';
+import { button, expectAnswers } from './questions.ts';
 import { inOrder, machineCalled, member } from './rehearsal.ts';
 
 const [, second, third] = [1, 2, 3].map((number) => member(number).instanceId) as [string, string, string];
@@ -16,9 +17,9 @@ const atRisk: Problem = { text: 'if another member fails, the quorum is lost', h
 
 describeInChromium('the first screen', (see) => {
   see(
-    'answers the four questions before, during and after an upgrade that halts',
+    'says what runs and what to do before, during and after an upgrade that halts',
     async ({ page, rehearsal }) => {
-      await expectAnswers(page, { well: /Healthy/, running: /Nothing/, member: /None/, toDo: /No$/ });
+      await expectAnswers(page, { well: /Healthy/, running: /no execution/, member: /None/, toDo: /^No\./ });
 
       const holder = rehearsal.start('tonight', '{"to": "3.7"}', machineCalled('RollingUpgrade'));
       const hop = { hop: { from: '3.6.17', to: '3.7.4' }, [parentField]: holder };
@@ -41,28 +42,31 @@ describeInChromium('the first screen', (see) => {
         });
       holdLock('RUNNING', atRisk);
       rehearsal.setMembers([member(1), member(2, { health: 'converging' }), member(3)]);
-      await expectAnswers(page, { well: /Degraded.*quorum/, running: /3\.7.*lock/, member: atSecond, toDo: /Not now/ });
+      await expectAnswers(page, { well: /Quorum at risk/, running: /3\.7.*lock/, member: atSecond, toDo: /Not now/ });
+      await button(page, 'History').click();
       await page.locator('.executions li li').getByText('from 3.6.17 to 3.7.4').waitFor();
+      await page.keyboard.press('Escape');
       await page.getByRole('button', { name: 'Stop…' }).click();
-      expect(await page.locator('.stop').textContent()).toMatch(/no lost member is replaced.*Redrive/);
+      expect(await page.getByRole('dialog').textContent()).toMatch(/no lost member is replaced.*Redrive/);
+      await button(page, 'Cancel').click();
 
       const cause = `Halted at member 2 of 3: it crashes. Fix the cause, then choose Redrive. Details: panic: bad page`;
       rehearsal.end(holder, 'FAILED', { cause });
       holdLock('FAILED', { text: 'the upgrade has stopped', heading: 'upgrade-halted' });
       rehearsal.setMembers([member(1), member(2), member(3)]);
-      const toDo = /Yes.*Redrive.*no lost member is replaced/;
-      await expectAnswers(page, { well: /Degraded.*lock/, running: /Nothing.*halted/, member: atSecond, toDo });
+      const toDo = /Yes.*way out.*no lost member is replaced/;
+      await expectAnswers(page, { well: /Degraded.*halted/, running: /Failed.*it crashes/, member: atSecond, toDo });
       await page.locator('.cause', { hasText: 'panic: bad page' }).waitFor();
       expect(await page.getByText('Fix the cause').filter({ visible: true }).count()).toBe(1);
+      await page.locator('.state').first().waitFor();
+      expect(await inspect(page, 'scripted-halt')).toEqual([]);
 
-      const field = page.getByLabel('Input (JSON)');
-      for (const { goal, input } of [...ways, ways[1]]) {
-        await field.fill('{"confirm": "etcd"}');
+      for (const { goal, input } of ways) {
         await page.getByRole('button', { name: `${goal}…` }).click();
-        expect(JSON.parse(await field.inputValue())).toEqual(input);
-        expect(await page.getByLabel('State machine').inputValue()).toBe(machineCalled('RollingUpgrade'));
+        expect(JSON.parse(await page.getByLabel('(JSON)').inputValue())).toEqual(input);
+        await page.keyboard.press('Escape');
       }
-      expect(await page.locator('.executions li').count()).toBe(2);
+      expect(rehearsal.calls.filter(({ operation }) => operation === 'StartExecution')).toEqual([]);
     },
     { viewport: laptop },
   );
@@ -70,19 +74,19 @@ describeInChromium('the first screen', (see) => {
   see(
     'follows an upgrade from its dry run to its end, whatever else happens meanwhile',
     async ({ page, rehearsal }) => {
-      const shows = (name: string) => page.locator('.facts').getByText(name, { exact: true }).waitFor();
-      await expectAnswers(page, { well: /Healthy/, running: /Nothing/, member: /None/, toDo: /No$/ });
-      await page.getByLabel('Name (optional)').fill('dry');
-      await page.getByRole('button', { name: 'Start', exact: true }).click();
+      const shows = (name: string) => expectAnswers(page, { running: new RegExp(`RollingUpgrade ${name}`) });
+      await expectAnswers(page, { well: /Healthy/, running: /no execution/, member: /None/, toDo: /^No\./ });
+      const dry = rehearsal.start('dry', '{"to": "3.7", "dryRun": true}', machineCalled('RollingUpgrade'));
+      await button(page, 'History').click();
+      await page.getByRole('link', { name: 'Dry run' }).click();
       await shows('dry');
       const holder = rehearsal.start('real', '{"to": "3.7"}', machineCalled('RollingUpgrade'));
-      rehearsal.end(holder.replace(/real$/, 'dry'), 'SUCCEEDED', {});
+      rehearsal.end(dry, 'SUCCEEDED', {});
       const lock = { held: { holder, purpose: 'RollingUpgrade', takenAt: null, status: 'RUNNING', step } };
       rehearsal.setUpkeep({ ...inOrder, lock });
       await shows('real');
 
-      const top = async () => (await page.locator('.execution').boundingBox())?.y;
-      await page.evaluate('scrollTo(0, 0)');
+      const top = async () => (await page.locator('.drawing').boundingBox())?.y;
       const before = await top();
       const alarm = {
         id: 'SlowDisk',
@@ -92,14 +96,14 @@ describeInChromium('the first screen', (see) => {
         since: '2027-01-01',
       };
       rehearsal.setUpkeep({ ...inOrder, lock, alarms: [partly(alarm)] });
+      await page.getByText('Alarm SlowDisk').click();
       await page.getByText(alarm.problem).waitFor();
       expect(await top()).toBe(before);
 
       rehearsal.end(rehearsal.start('later'), 'SUCCEEDED', {});
       rehearsal.end(holder, 'SUCCEEDED', {});
       rehearsal.setUpkeep(inOrder);
-      await expectAnswers(page, { well: /Healthy/, running: /Nothing$/, member: /None/, toDo: /No$/ });
-      expect(await page.locator('.executions [aria-current]').textContent()).toContain('real');
+      await expectAnswers(page, { well: /Healthy/, running: /Succeeded.*real/, member: /None/, toDo: /^No\./ });
     },
     { viewport: laptop },
   );
@@ -108,7 +112,7 @@ describeInChromium('the first screen', (see) => {
     'does not say "None" if it cannot read the lock',
     async ({ page, rehearsal }) => {
       rehearsal.setUpkeep({ ...inOrder, lock: null });
-      await expectAnswers(page, { well: /Healthy/, running: /Nothing/, member: /Unknown/, toDo: /Perhaps/ });
+      await expectAnswers(page, { well: /Healthy/, member: /Unknown/, toDo: /Perhaps/ });
     },
     { viewport: laptop },
   );
@@ -117,16 +121,24 @@ describeInChromium('the first screen', (see) => {
     const way = { kind: 'back', machine: 'RollingUpgrade', input: { to: '3.6.17' }, goal: 'return' } as const;
     rehearsal.setUpkeep({ ...inOrder, problems: [atRisk], waysWithoutLock: [way] });
     await page.getByRole('button', { name: 'Return…' }).click();
-    expect(JSON.parse(await page.getByLabel('Input (JSON)').inputValue())).toEqual(way.input);
-    expect(await page.getByRole('status', { name: 'Must I do something?' }).textContent()).toMatch(/Yes/);
+    expect(JSON.parse(await page.getByLabel('(JSON)').inputValue())).toEqual(way.input);
+    await expectAnswers(page, { toDo: /^Yes/ });
+  });
+
+  see('never puts a way without a rollback forward', async ({ page, rehearsal }) => {
+    const input = { leaveRegion: 'us-west-2', giveUp: true, homeMembers: 3 };
+    const way = { kind: 'resume', machine: 'MultiregionMigration', input, goal: 'give up', isFinal: true } as const;
+    rehearsal.setUpkeep({ ...inOrder, problems: [atRisk], waysWithoutLock: [way] });
+    expect(await button(page, /^Give up.*cannot be undone/).getAttribute('class')).not.toContain('primary');
   });
 
   see(
     'shows a pause of the agents',
     async ({ page, rehearsal }) => {
       rehearsal.setUpkeep({ ...inOrder, paused: ['paused by an operator until noon'] });
-      await page.locator('header').getByText('until noon').waitFor();
-      await expectAnswers(page, { well: /Healthy/, running: /Nothing/, member: /None/, toDo: /No.*paused/ });
+      await page.getByText('Agents paused').click();
+      await page.getByRole('region', { name: 'What to do' }).getByText('until noon').waitFor();
+      await expectAnswers(page, { well: /Healthy/, toDo: /^No\..*paused/ });
     },
     { viewport: laptop },
   );

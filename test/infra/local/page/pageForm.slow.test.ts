@@ -1,76 +1,127 @@
 /** The operator's actions on the page: starting and stopping an execution. */
 import { expect } from '@jest/globals';
+import type { Page } from 'playwright-core';
+import { parentField } from '../../../../tasks/input/machineInput.ts';
 import { half } from './bootstrap.ts';
 import { describeInChromium } from './chromium.ts';
-import { machineCalled } from './rehearsal.ts';
+import { button, expectAnswers, pressByKeyboard, tabTo } from './questions.ts';
+import { inOrder, machineCalled, type Rehearsal } from './rehearsal.ts';
+
+const listInputs = ({ calls }: Rehearsal, operation: string) =>
+  calls.filter((call) => call.operation === operation).map(({ input }) => input as Record<string, string>);
+const readInput = async (page: Page) => JSON.parse(await page.getByLabel('(JSON)').inputValue());
+
+/** Ends the dry run that the page has started. Without an output, the page shows no plan, but goes on. */
+async function endDryRun(page: Page, rehearsal: Rehearsal): Promise<void> {
+  await page.getByText('A dry run makes the plan').waitFor();
+  const { stateMachineArn = '', name } = listInputs(rehearsal, 'StartExecution').at(-1) ?? {};
+  rehearsal.end(`${stateMachineArn.replace('stateMachine', 'execution')}:${name}`, 'SUCCEEDED', {});
+}
 
 describeInChromium('an operator on the page', (see) => {
-  see('starts an execution with valid input', async ({ page, rehearsal, until, shot }) => {
-    const input = page.getByLabel('Input (JSON)');
-    await page.getByRole('button', { name: 'Start', exact: true }).waitFor();
-    await page.getByLabel('State machine').selectOption(machineCalled('ClusterBootstrap'));
-    await until(`document.querySelector('textarea')?.value.includes('"etcd"')`);
+  see('starts an execution with valid input, and only once', async ({ page, rehearsal }) => {
+    const input = page.getByLabel('(JSON)');
+    await button(page, 'New operation').click();
+    const others = page.getByLabel('Other operations');
+    expect((await others.locator('option').allTextContents()).join()).not.toContain('UpgradeHop');
+    await others.selectOption('ClusterBootstrap');
     await input.fill('{\n  "cluster": oops\n}');
-    await page.getByRole('button', { name: 'Start', exact: true }).click();
+    await button(page, 'Start').click();
     await page.getByText(/is not JSON: /).waitFor();
     expect(await input.getAttribute('aria-invalid')).toBe('true');
     await input.fill('{"cluster": "etcd", "size": 3}');
-    await page.keyboard.press('Tab');
-    await page.getByRole('button', { name: 'Start', exact: true }).press('Enter');
+    await button(page, 'Start').press('Enter');
     await page.getByText('size is an unknown field; allowed: cluster').waitFor();
-    expect(rehearsal.calls.filter(({ operation }) => operation === 'StartExecution')).toEqual([]);
+    expect(listInputs(rehearsal, 'StartExecution')).toEqual([]);
     rehearsal.start('taken');
     await input.fill('{"cluster": "etcd"}');
     await page.getByLabel('Name').fill('taken');
-    await page.getByRole('button', { name: 'Start', exact: true }).click();
+    await button(page, 'Start').click();
     await page.getByText('Execution Already Exists').waitFor();
     expect(await page.getByLabel('Name').getAttribute('aria-invalid')).toBe('true');
-    await shot('refused-1280');
     await page.getByLabel('Name').fill('mine');
-    await page.getByRole('button', { name: 'Start', exact: true }).click();
-    await page.locator('.executions a[aria-current]').getByText('mine').waitFor();
+    await button(page, 'Start').dblclick();
+    await expectAnswers(page, { running: /Running.*mine/ });
+    expect(listInputs(rehearsal, 'StartExecution').map(({ name }) => name)).toEqual(['taken', 'mine']);
   });
 
-  see('is shown the state machine that the form would start', async ({ page, until }) => {
-    await until(`document.querySelector('textarea')?.value.includes('"to"')`);
-    expect(await page.getByLabel('State machine').inputValue()).toBe(machineCalled('RollingUpgrade'));
+  see(
+    'starts an upgrade after its plan, and stops it, with the keyboard alone',
+    async ({ page, rehearsal, faults }) => {
+      await pressByKeyboard(page, 'New operation');
+      await tabTo(page.getByLabel('Target release'));
+      await page.keyboard.press('ArrowDown');
+      expect([await readInput(page), await button(page, 'Start').count()]).toEqual([{ to: '3.6.17' }, 0]);
+      await pressByKeyboard(page, 'Show the plan');
+      await endDryRun(page, rehearsal);
+      await pressByKeyboard(page, 'Start');
+      await pressByKeyboard(page, 'Stop…');
+      await pressByKeyboard(page, 'Stop it');
+      await expectAnswers(page, { running: /Change etcd to 3\.6\.17.*Stopped/ });
+      expect(listInputs(rehearsal, 'StartExecution').map(({ input }) => JSON.parse(input ?? ''))).toEqual([
+        { to: '3.6.17', dryRun: true },
+        { to: '3.6.17' },
+      ]);
+      expect(faults).toEqual([]);
+    },
+  );
+
+  see(
+    'edits the JSON or the fields, and needs a new plan after each change',
+    async ({ page, rehearsal }) => {
+      await button(page, 'Upgrade etcd…').click();
+      await page.getByLabel('(JSON)').fill('{"to": 3.6}');
+      await button(page, 'Show the plan').click();
+      await page.getByText(/^to is 3\.6; allowed: X\.Y\.Z of a minor from/).waitFor();
+
+      await button(page, 'Change the regions').click();
+      expect(await readInput(page)).toEqual({ addRegion: 'us-west-2', homeMembers: 2, secondMembers: 1 });
+      await button(page, 'Show the plan').click();
+      await endDryRun(page, rehearsal);
+      await button(page, 'Start').waitFor();
+      await page.getByLabel('Members in us-west-2').selectOption('0');
+      await button(page, 'Start').waitFor({ state: 'detached' });
+      expect(await readInput(page)).toEqual({ leaveRegion: 'us-west-2', homeMembers: 2 });
+      await page.getByLabel('(JSON)').fill('{"leaveRegion": "us-west-2", "homeMembers": 5}');
+      expect(await page.getByLabel('Members in us-east-1').inputValue()).toBe('5');
+    },
+    { regions: ['us-east-1', 'us-west-2'] },
+  );
+
+  see('stops the upgrade and not its hop, and redrives it while it holds the lock', async (stage) => {
+    const { page, rehearsal, node, stateIs } = stage;
+    const holder = rehearsal.start('tonight', '{"to": "3.7"}', machineCalled('RollingUpgrade'));
+    const hop = rehearsal.start('hop', JSON.stringify({ [parentField]: holder }), machineCalled('UpgradeHop'));
+    half(rehearsal, hop);
+    const output = JSON.stringify({ ExecutionArn: hop });
+    const taskSubmittedEventDetails = { resourceType: 'states', resource: 'startExecution.sync:2', output };
+    rehearsal.event(holder, { type: 'TaskSubmitted', previousEventId: 0, taskSubmittedEventDetails });
+    await stateIs('Wait until the member is healthy', 'running, 2 of 3 done');
+    await node('Wait until the member is healthy').click();
+    await button(page, 'Stop…').click();
+    await button(page, 'Stop it').click();
+    await expectAnswers(page, { running: /Stopped/ });
+    expect(listInputs(rehearsal, 'StopExecution')).toMatchObject([{ executionArn: holder }]);
+    expect(await button(page, 'Redrive').count()).toBe(0);
+
+    rehearsal.setUpkeep({
+      ...inOrder,
+      lock: { held: { holder, purpose: 'RollingUpgrade', takenAt: null, status: 'ABORTED' } },
+    });
+    await button(page, 'Redrive').click();
+    await button(page, 'Stop…').waitFor();
   });
 
-  see('stops an execution after a confirmation, and redrives it', async ({ page, rehearsal, stateIs }) => {
-    half(rehearsal, rehearsal.start('first'));
-    await page.getByRole('button', { name: 'Stop…' }).click();
-    await page.getByRole('button', { name: 'Stop it' }).click();
-    await stateIs('Wait until the member is healthy', 'stopped, 2 of 3 done');
-    await page.getByText('Stopped in Wait until the member is healthy').waitFor();
-    await page.getByRole('button', { name: 'Redrive' }).click();
-    await page.getByRole('button', { name: 'Stop…' }).waitFor();
-  });
-
-  see('starts an upgrade with valid input, but not a single hop', async ({ page, rehearsal, shot, faults }) => {
-    const machine = page.getByLabel('State machine');
-    const input = page.getByLabel('Input (JSON)');
-    const button = page.getByRole('button', { name: 'Start', exact: true });
-    await machine.selectOption(machineCalled('RollingUpgrade'));
-    expect(JSON.parse(await input.inputValue())).toEqual({ to: 'latest', dryRun: true });
-    await input.fill('{"to": 3.6}');
-    await button.click();
-    await page.getByText(/^to is 3\.6; allowed: X\.Y\.Z of a minor from/).waitFor();
-    await shot('upgrade-refused-1280');
-    expect(await machine.locator('option').allTextContents()).toEqual(
-      ['RollingUpgrade', 'RotateInstances', 'ClusterBootstrap'].map((name) => expect.stringContaining(name)),
-    );
-    await input.fill('{"to": "3.6.17"}');
-    await page.getByLabel('Name').fill('tonight');
-    await button.click();
-    await page.locator('.executions a[aria-current]').getByText('tonight').waitFor();
-    const started = rehearsal.calls.filter(({ operation }) => operation === 'StartExecution');
-    expect(started.map(({ input }) => input)).toEqual([
-      {
-        stateMachineArn: machineCalled('RollingUpgrade'),
-        name: 'tonight',
-        input: expect.stringContaining('3.6.17'),
-      },
-    ]);
-    expect(faults).toEqual([]);
+  see('is told about an unknown execution, and an old token', async ({ page, url, rehearsal }) => {
+    const known = rehearsal.start('first');
+    await page.goto(`${url}#token=old&execution=${encodeURIComponent(`${known}-other`)}`);
+    await expectAnswers(page, { running: /^Execution Does Not Exist(?!.*Loading)/ });
+    await page.getByRole('link', { name: 'Show the latest operation' }).click();
+    await button(page, 'Stop…').click();
+    await button(page, 'Stop it').click();
+    await page
+      .getByRole('alert')
+      .getByText(/^The token is missing/)
+      .waitFor();
   });
 });

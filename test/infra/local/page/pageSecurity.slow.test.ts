@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { expect } from '@jest/globals';
 import { failed, half } from './bootstrap.ts';
 import { describeInChromium } from './chromium.ts';
-import { definition, machineArn, member } from './rehearsal.ts';
+import { definition, inOrder, machineArn, member } from './rehearsal.ts';
 
 const hostile = (where: string) =>
   `${where}"'><img src=x onerror="window.ran='${where}'"><script>window.ran='${where}'</script>{{1}}&lt;b&gt;`;
@@ -28,6 +28,7 @@ describeInChromium('the page', (see) => {
       const takenAt = '2026-01-01T00:00:00.000Z';
       const held = { holder: hostile('holder'), purpose: hostile('purpose'), takenAt, status: 'FAILED' as const };
       rehearsal.setUpkeep({
+        ...inOrder,
         problems: [{ text: hostile('problem'), heading: 'dns-not-ours' }],
         lock: { held },
         dns: { verdict: 'notOurs', reason: hostile('dns') },
@@ -36,13 +37,22 @@ describeInChromium('the page', (see) => {
       });
       const unhealthy = { health: 'unhealthy', reasons: [hostile('reason')], zone: hostile('zone') } as const;
       rehearsal.setMembers([member(1, { name: hostile('member'), version: hostile('version'), ...unhealthy })]);
-      for (const where of ['cluster', 'member', 'reason', 'zone', 'version', 'purpose', 'dns', 'finding', 'problem'])
+      await page.getByText('DNS records of another owner', { exact: true }).click();
+      for (const where of ['cluster', 'member', 'version', 'problem'])
         await page.getByText(hostile(where)).first().waitFor();
+      await page.getByRole('button', { name: 'Details' }).click();
+      for (const where of ['member', 'reason', 'zone', 'version', 'purpose', 'dns', 'finding'])
+        await page.getByRole('dialog').getByText(hostile(where)).first().waitFor();
+      await page.keyboard.press('Escape');
       await page.getByText('Input and output').click();
-      for (const where of ['input', 'error', 'cause']) await page.getByText(`${where}`).first().waitFor();
+      for (const where of ['input', 'error', 'cause'])
+        await page
+          .locator('.data pre', { hasText: `${where}` })
+          .first()
+          .waitFor();
       const node = page.locator('.state.kind-fail');
       expect(await node.getAttribute('aria-label')).toContain(hostile('state'));
-      await node.click();
+      await node.press('Enter');
       await page.getByRole('heading', { name: hostile('state') }).waitFor();
       await page.getByText(hostile('visit')).first().waitFor();
       expect(await page.evaluate('window.ran')).toBeUndefined();
@@ -57,7 +67,7 @@ describeInChromium('the page', (see) => {
   );
 
   see('removes the token from its URL, and is read-only without one', async ({ page, url, faults }) => {
-    const start = page.getByRole('button', { name: 'Start', exact: true });
+    const start = page.getByRole('button', { name: 'New operation' });
     await start.waitFor();
     expect(page.url()).toBe(url);
     expect(await page.evaluate('document.cookie')).toBe('');
@@ -68,10 +78,10 @@ describeInChromium('the page', (see) => {
     const other = await page.context().newPage();
     await other.goto(url);
     await other.getByText('This page is read-only').waitFor();
-    expect(await other.getByRole('button', { name: 'Start', exact: true }).count()).toBe(0);
+    expect(await other.getByRole('button', { name: 'New operation' }).count()).toBe(0);
     // Entered as the URL of the open tab.
     await other.goto(`${url}#token=${given}`);
-    await other.getByRole('button', { name: 'Start', exact: true }).waitFor();
+    await other.getByRole('button', { name: 'New operation' }).waitFor();
     expect(other.url()).toBe(url);
     expect(faults).toEqual([]);
   });

@@ -15,7 +15,13 @@ import { Story } from './story.ts';
 export const machineArn = 'arn:aws:states:us-east-1:000000000000:stateMachine:etcd-ClusterBootstrap';
 /** Returns the ARN of another state machine of the cluster. */
 export const machineCalled = (name: string) => machineArn.replace('ClusterBootstrap', name);
-const machines = ['ClusterBootstrap', 'RotateInstances', 'RollingUpgrade', 'UpgradeHop'] as const;
+const machines = [
+  'ClusterBootstrap',
+  'RotateInstances',
+  'RollingUpgrade',
+  'UpgradeHop',
+  'MultiregionMigration',
+] as const;
 
 /** A small ClusterBootstrap with every kind of state that the page draws. */
 export const definition = {
@@ -216,6 +222,7 @@ export function rehearse(machine: object = definition, regions: readonly string[
       },
       members: async () => members,
       upkeep: async () => upkeep,
+      releases: () => ['3.5.31', '3.5.36', '3.6.17', '3.7.4'],
       restorable: async () => backupsText([]),
       onChange(listener) {
         listeners.add(listener);
@@ -226,6 +233,14 @@ export function rehearse(machine: object = definition, regions: readonly string[
 }
 
 export const inOrder: UpkeepView = {
+  serves: true,
+  voters: [1, 2, 3].map((number) => ({
+    name: `etcd-${number}`,
+    region: null,
+    zone: null,
+    state: 'up',
+    isLeader: number === 1,
+  })),
   problems: [],
   lock: { held: null },
   dns: { verdict: 'inSync', reason: '' },

@@ -13,5 +13,5 @@ export function showOnPage(facts: StatusFacts): MembersView {
   const instanceIds = own.map(({ instanceId }) => instanceId);
   const upkeep = { ...upkeepView(facts, 'FAILED'), ...findChanges(facts, instanceIds) };
   const members = [...own, ...(upkeep.foreign ?? []).map(foreignView)];
-  return { cluster: facts.cluster, health: clusterHealth(members, upkeep), upkeep, members };
+  return { cluster: facts.cluster, health: clusterHealth(upkeep), upkeep, members };
 }

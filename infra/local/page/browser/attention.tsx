@@ -1,0 +1,128 @@
+/** Whether the operator has to act: the ways out, and the problems and alarms, each with a title that unfolds. */
+
+import type { ComponentChildren } from 'preact';
+import { titleOfProblem, titleOfWarning } from '../../../cli/status/titles.ts';
+import { clientsCutOff } from '../health.ts';
+import type { ExecutionSummary, MembersView, StateStatus } from '../views.ts';
+import { sayWhatToDo } from './answers.ts';
+import { Button } from './button.tsx';
+import { Sign } from './mark.tsx';
+import type { Wish } from './start.tsx';
+import { mainOperations } from './startFields.tsx';
+import { Sentence } from './text.tsx';
+import { WaysOut } from './waysOut.tsx';
+import { capitalized, dateTimeOf } from './words.ts';
+
+interface Props {
+  readonly view: MembersView;
+  /** Null if they are unknown. */
+  readonly executions: readonly ExecutionSummary[] | null;
+  readonly mayChange: boolean;
+  /** Opens the form. Null if no operation can start. */
+  readonly wish: ((wish: Wish) => void) | null;
+}
+
+/** By the answer to "Must I do something?". */
+const headlines: Readonly<Record<string, string>> = {
+  Yes: 'Action needed',
+  Perhaps: 'Check this',
+  'Not now': 'No action needed for now',
+  No: 'No action needed',
+};
+
+export function Attention({ view, executions, mayChange, wish }: Props) {
+  const { problems, warnings = [], alarms = [], paused = [], lock } = view.upkeep;
+  const { status, word, text } = sayWhatToDo(view, executions);
+  const isIdle = word === 'No' && !lock?.held && !executions?.some((one) => one.status === 'RUNNING');
+  return (
+    <section class={`card attention ${status}`} aria-label="What to do">
+      <div role="status" aria-label="Must I do something?" data-answer={word}>
+        <h2>{headlines[word] ?? word}</h2>
+        {text && (
+          <p>
+            <Sentence text={text} />
+          </p>
+        )}
+      </div>
+      <WaysOut upkeep={view.upkeep} wish={wish} />
+      {isIdle && wish && (
+        <div class="buttons">
+          {Object.entries(mainOperations).map(([machine, { title }]) => (
+            <Button key={machine} act={() => wish({ machine })}>
+              {title}…
+            </Button>
+          ))}
+        </div>
+      )}
+      <ul class="findings" aria-label="Problems, alarms and warnings">
+        {[...Map.groupBy(problems, ({ heading }) => heading)].map(([heading, same]) => (
+          <Finding
+            key={heading}
+            status="caught"
+            title={titleOfProblem({ heading })}
+            isOpen={heading === 'quorum-needs-instances'}
+          >
+            {same.map((problem) => (
+              <p key={problem.text}>{capitalized(problem.text)}</p>
+            ))}
+            {heading !== clientsCutOff && <Runbook heading={heading} />}
+          </Finding>
+        ))}
+        {alarms.map(({ id, name, problem, heading, since }) => (
+          <Finding key={name} status="failed" title={`Alarm ${id}`}>
+            <p>
+              Since {dateTimeOf(since)}: {problem}.
+            </p>
+            <Runbook heading={heading} />
+          </Finding>
+        ))}
+        {[...Map.groupBy(warnings, ({ page }) => page)].map(([page, same]) => (
+          <Finding key={page} status="aborted" title={`Warning: ${titleOfWarning({ page })}`}>
+            {same.map((warning) => (
+              <p key={warning.text}>{capitalized(warning.text)}</p>
+            ))}
+            <code>{page}</code>
+          </Finding>
+        ))}
+        {paused.length > 0 && (
+          <Finding status="aborted" title="Agents paused">
+            {paused.map((sentence) => (
+              <p key={sentence}>{sentence}</p>
+            ))}
+          </Finding>
+        )}
+      </ul>
+      {!mayChange && (
+        <p class="quiet">
+          This page is read-only. To make changes, open the URL that the cluster printed at its start. It is also in
+          endpoints.json.
+        </p>
+      )}
+    </section>
+  );
+}
+
+interface FindingProps {
+  readonly status: StateStatus;
+  readonly title: string;
+  /** For a problem whose time can run out. */
+  readonly isOpen?: boolean;
+  readonly children: ComponentChildren;
+}
+
+function Finding({ status, title, isOpen = false, children }: FindingProps) {
+  return (
+    <li>
+      <details open={isOpen || undefined}>
+        <summary>
+          <Sign status={status} sign="!" /> {title}
+        </summary>
+        {children}
+      </details>
+    </li>
+  );
+}
+
+function Runbook({ heading }: { heading: string }) {
+  return <code>npx etcd-appliance runbook {heading}</code>;
+}

@@ -1,0 +1,140 @@
+/** The form of one state machine. If that has a dry run, Start appears only below the plan of the same input. */
+
+import { useState } from 'preact/hooks';
+import { formatInput } from '../../../../tasks/shared/decide/wayOut.ts';
+import { dryRunPrefix } from '../../../cli/executions/names.ts';
+import { parseFields } from '../titles.ts';
+import { hasDryRun, validateStart } from '../validate.ts';
+import type { ExecutionView } from '../views.ts';
+import { ApiError, executionPath, getJson, postJson } from './api.ts';
+import { Button, CopyButton } from './button.tsx';
+import { useLoaded } from './loaded.ts';
+import { Plan } from './plan.tsx';
+import type { Input, mainOperations, Surroundings } from './startFields.tsx';
+import { Sentence, Text } from './text.tsx';
+import { statusLine } from './words.ts';
+
+interface Props {
+  readonly stateMachineArn: string;
+  /** JSON text. */
+  readonly firstInput: string;
+  readonly Fields: (typeof mainOperations)[string]['Fields'] | undefined;
+  /** Whether the operation has no rollback. */
+  readonly isFinal: boolean;
+  readonly surroundings: Surroundings;
+  readonly version: number;
+  readonly started: (executionArn: string) => void;
+}
+
+interface Fault {
+  readonly field: string | null;
+  readonly message: string;
+}
+
+export function StartForm({ stateMachineArn, firstInput, Fields, isFinal, surroundings, version, started }: Props) {
+  const [text, setText] = useState(firstInput);
+  const [name, setName] = useState('');
+  const [fault, setFault] = useState<Fault | null>(null);
+  const [dryRun, setDryRun] = useState<{ readonly text: string; readonly arn: string } | null>(null);
+  const input = parseInput(text);
+  const planPath = dryRun?.text === text ? executionPath(dryRun.arn) : null;
+  const planned = useLoaded(planPath, version, getJson<ExecutionView>).value;
+  const hasPlan = planned?.status === 'SUCCEEDED' && !(planned.plan && 'result' in planned.plan);
+  const needsPlan = hasDryRun(stateMachineArn);
+
+  /** @returns the ARN of the execution, or null after a fault */
+  async function send(fields: { readonly input: string; readonly name: string }): Promise<string | null> {
+    const request = { stateMachineArn, ...fields };
+    const checked = validateStart(request);
+    setFault(checked.ok ? null : checked);
+    if (!checked.ok) return null;
+    try {
+      return (await postJson<{ executionArn: string }>('/api/executions', request)).executionArn;
+    } catch (error) {
+      setFault({ field: error instanceof ApiError ? error.field : null, message: (error as Error).message });
+      return null;
+    }
+  }
+  async function plan(): Promise<void> {
+    const asDryRun = input === null ? text : JSON.stringify({ ...input, dryRun: true });
+    const arn = await send({ input: asDryRun, name: `${dryRunPrefix}${crypto.randomUUID()}` });
+    setDryRun(arn === null ? null : { text, arn });
+  }
+  async function start(): Promise<void> {
+    const arn = await send({ input: text, name });
+    if (arn !== null) started(arn);
+  }
+  const describe = (field: string) => ({
+    'aria-invalid': fault?.field?.split('.')[0] === field,
+    'aria-describedby': 'start-fault',
+  });
+
+  return (
+    <div class="start">
+      {Fields && (
+        <div class="fields">
+          <Fields
+            {...surroundings}
+            input={input ?? {}}
+            set={(next) => setText(formatInput(parseFields(JSON.stringify(next))))}
+          />
+        </div>
+      )}
+      <div class="fields json">
+        <label>
+          Input for the Step Functions console (JSON)
+          <textarea
+            {...describe('input')}
+            rows={2}
+            spellcheck={false}
+            value={text}
+            onInput={({ currentTarget }) => setText(currentTarget.value)}
+          />
+        </label>
+        <label>
+          Name (optional)
+          <input {...describe('name')} value={name} onInput={({ currentTarget }) => setName(currentTarget.value)} />
+        </label>
+      </div>
+      <p class="fault" id="start-fault" role="alert">
+        {fault && `${fault.field?.replace(/^input\./, '').concat(' ') ?? ''}${fault.message}`}
+      </p>
+      <div role="status" aria-label="Plan">
+        {planPath !== null && <Planned view={planned} />}
+      </div>
+      <div class="buttons end">
+        <CopyButton key={text} text={text} what="JSON" />
+        {needsPlan && (
+          <Button kind={hasPlan ? '' : 'primary'} act={plan}>
+            Show the plan
+          </Button>
+        )}
+        {(!needsPlan || (hasPlan && input?.dryRun !== true)) && (
+          <Button kind={isFinal ? 'danger' : 'primary'} act={start}>
+            Start
+          </Button>
+        )}
+      </div>
+    </div>
+  );
+}
+
+function Planned({ view }: { view: ExecutionView | null }) {
+  if (view === null || view.status === 'RUNNING') return <p class="quiet">A dry run makes the plan…</p>;
+  if (view.plan) return <Plan plan={view.plan} />;
+  if (view.status === 'SUCCEEDED') return <Text title="Result of the dry run" json={view.output} />;
+  return (
+    <p class="notice">
+      <Sentence text={statusLine(view)} />
+    </p>
+  );
+}
+
+/** Returns null unless the text is a JSON object. */
+function parseInput(text: string): Input | null {
+  try {
+    return text.trimStart().startsWith('{') ? parseFields(text) : null;
+  } catch {
+    return null;
+  }
+}
