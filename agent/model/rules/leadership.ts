@@ -10,7 +10,7 @@ import { type Diagnosis, isSick } from './diagnosis.ts';
 import type { Move } from './interventions.ts';
 import { type KnownMember, nameMember } from './knownMembers.ts';
 import { canPause } from './memberSafety.ts';
-import { countMissingLinks, findClosedLinks } from './peerLinks.ts';
+import { countMissingLinks, countOpenLinks, findClosedLinks } from './peerLinks.ts';
 import {
   chooseSuccessors,
   findLeaderRegion,
@@ -77,7 +77,10 @@ function decideForUnreachedLeader(facts: LeadershipFacts, own: KnownMember): Lea
   const { members, version, sinceMoveMs } = facts;
   if (compareVersions(version, moveLeaderFrom) < 0) return null;
   const cutOff = findClosedLinks(members).flatMap(({ from, to }) => (to === own && !from.isLearner ? from : []));
-  const isReachedByMore = (member: KnownMember): boolean => countMissingLinks(member, members) < cutOff.length;
+  // No link to a new voter is missing before the others have probed it.
+  const isReachedByMore = (member: KnownMember): boolean =>
+    countMissingLinks(member, members) < cutOff.length &&
+    countOpenLinks(member, members) > countOpenLinks(own, members);
   const to = chooseSuccessors('unreachedLeader', { ...facts, leaderId: own.id }, isReachedByMore);
   if (to.length === 0) return null;
   const reason = `${cutOff.map(nameMember).join(', ')} cannot connect to the peer port of the leader, ${nameMember(own)}`;

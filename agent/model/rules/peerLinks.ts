@@ -101,3 +101,8 @@ export function countMissingLinks(to: LinkedMember, members: readonly LinkedMemb
   };
   return members.filter((from) => from.id !== to.id && !from.isLearner && isMissing(from)).length;
 }
+
+/** Returns how many other voters have connected to a member for a while. */
+export function countOpenLinks(to: LinkedMember, members: readonly LinkedMember[]): number {
+  return members.filter((from) => from.id !== to.id && !from.isLearner && judgeProbe(from, to.id) === 'yes').length;
+}

@@ -72,6 +72,13 @@ test('among members that all reach, the home region leads', () => {
   expect(findMove('b', listMembers({ cb: 'closed' }))).toBe('a');
 });
 
+test('the leadership does not go to a new voter before the others have probed it', () => {
+  const members = listMembers({ ca: 'closed', cb: 'closed', bc: 'closed' }, {}, 'hxyy');
+  const withoutNew = ({ peerPorts: { d: _, ...peerPorts } = {}, ...member }: KnownMember) => ({ ...member, peerPorts });
+  expect(findMove('a', members.map(withoutNew))).toBe('');
+  expect(findMove('a', members)).toBe('d');
+});
+
 test('before etcd 3.3, the leadership stays', () => {
   expect(findMove('a', listMembers(toHome), { version: '3.2.32' })).toBe('');
 });
