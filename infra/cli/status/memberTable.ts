@@ -1,5 +1,6 @@
 /** The table of the members on a terminal: every voter, wherever it is, and the instances that do not vote. */
 import { regionOfZone } from '#model/rules/regions.ts';
+import { listCutOffMembers } from '../../../tasks/shared/decide/brokenLinks.ts';
 import { isStopped } from '../../../tasks/shared/decide/clusterPicture.ts';
 import { paint, type Style } from '../shared/colour.ts';
 import { shortName } from '../shared/memberNames.ts';
@@ -16,6 +17,8 @@ interface Row {
   readonly zone: string | null;
   readonly voter: Voter | undefined;
   readonly instance: InstanceFacts | undefined;
+  /** It has no fault of its own, and fails because of a broken link. */
+  readonly isCutOff: boolean;
 }
 
 /** @param firstRegion its members stand first */
@@ -48,8 +51,9 @@ export function memberTable(
 function findRow(name: string, voters: readonly Voter[], instances: readonly InstanceFacts[]): Row {
   const voter = voters.find((one) => one.name === name);
   const instance = instances.find(({ instanceId }) => instanceId === name);
+  const isCutOff = listCutOffMembers(instances).includes(name);
   const zone = instance?.zone ?? voter?.zone ?? null;
-  return { name, region: voter?.region ?? regionOfZone(zone ?? ''), zone, voter, instance };
+  return { name, region: voter?.region ?? regionOfZone(zone ?? ''), zone, voter, instance, isCutOff };
 }
 
 function describeRole({ voter, instance }: Row): string {
@@ -59,7 +63,8 @@ function describeRole({ voter, instance }: Row): string {
   return own === 'follower' ? own : 'voter';
 }
 
-function describeHealth({ voter, instance }: Row): string {
+function describeHealth({ voter, instance, isCutOff }: Row): string {
+  if (isCutOff) return 'cut off';
   if (instance === undefined) return voter?.state ?? '-';
   if (instance.isTerminated) return 'terminated';
   if (isStopped(instance)) return instance.state ?? '';

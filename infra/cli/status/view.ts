@@ -50,7 +50,7 @@ export function statusOutcome(
   const { group, regions } = facts;
   const home = regions === 'unknown' ? undefined : regions?.[0]?.region;
   const { level, word, text } = verdictOf(facts, problems);
-  const quiet = withoutNoise(facts);
+  const quiet = withoutNoise(facts, isVerbose);
   const details = paragraphs(
     // Time can run out for this one, so it is also the first line.
     problems.flatMap(({ text, heading }) =>
@@ -88,7 +88,7 @@ function withoutMilliseconds(line: string): string {
 function pointToDetails({ maintenance }: StatusFacts): SummaryRow {
   const { length } = maintenance?.pending ?? [];
   const pending = length === 0 ? 'maintenance' : `maintenance (${length} pending)`;
-  return ['--verbose', `instances, endpoints, ${pending}, certificates, executions`];
+  return ['--verbose', `instances, DNS, ${pending}, certificates, executions`];
 }
 
 /** These need the operator, but are neither problems nor warnings. */
@@ -147,11 +147,13 @@ function instanceLines({ group, silent }: StatusFacts): readonly string[] {
 }
 
 /** Commands make a dry run before they ask, and records are no differences while the right ones are unknown. */
-function withoutNoise(facts: StatusFacts): StatusFacts {
+function withoutNoise(facts: StatusFacts, isVerbose: boolean): StatusFacts {
   const { dns, executions } = facts;
+  // In three regions, the differences of one member fill a screen.
+  const hasRecords = dns.verdict === 'differs' ? isVerbose : dns.verdict !== 'unknown';
   return {
     ...facts,
-    dns: dns.verdict === 'unknown' ? { ...dns, desired: [], actual: [] } : dns,
+    dns: hasRecords ? dns : { ...dns, desired: [], actual: [] },
     executions: executions
       .filter(({ name, status }) => !name.startsWith(dryRunPrefix) || status !== 'SUCCEEDED')
       .toSorted((a, b) => b.startedAt.localeCompare(a.startedAt)),

@@ -1,5 +1,6 @@
 /** The status on a terminal. */
 import { expect, test } from '@jest/globals';
+import type { RecordSet } from '#model/dns/dnsRecords.ts';
 import type { LockRecord, UpgradeRecord } from '#model/record/record.ts';
 import { outcomeText } from '../../../../infra/cli/shared/form.ts';
 import type { StatusFacts } from '../../../../infra/cli/status/facts.ts';
@@ -117,4 +118,22 @@ test('mixed releases have a way to the newest one, unless the upgrade would be r
   const unhealthy = changeAgents(mixed, { 3: { answersReads: false } });
   for (const facts of [healthy, unhealthy, { ...mixed, lock: lockOf('RotateInstances') }])
     expect(shown(facts)).not.toContain('upgrade --to');
+});
+
+test('only --verbose lists the records that differ', () => {
+  const desired = [partly<RecordSet>({ name: 'etcd.example.', type: 'A', routing: 'simple', values: ['10.0.0.9'] })];
+  const dns = { verdict: 'differs', reason: 'a record is missing', desired, actual: [] } as const;
+  expect(shown({ dns }, true)).toContain('10.0.0.9');
+  expect(shown({ dns })).not.toContain('10.0.0.9');
+  expect(shown({ dns })).toContain(dns.reason);
+});
+
+test('a member behind a broken link is cut off, and not unhealthy', () => {
+  const health = { verdict: 'unhealthy', reasons: ['sees no leader'] } as const;
+  const facts = changeAgents(healthy, {
+    1: { peerPorts: { 1: 'open', 2: 'open', 3: 'closed' } },
+    2: { peerPorts: { 1: 'open', 2: 'open', 3: 'open' } },
+    3: { peerPorts: { 1: 'closed', 2: 'open', 3: 'open' }, answersReads: false, seesNoLeader: true, health },
+  });
+  expect(shown(facts)).toMatch(/ i-00000003 .* cut off$/m);
 });
