@@ -47,8 +47,6 @@ interface Definition<Entries extends v.ObjectEntries, Checked> {
    * @param nowMs as in `time`
    */
   readonly fields: (nowMs?: number) => Entries;
-  /** Whether unknown fields, and inputs that are no object, are accepted. */
-  readonly ignoresOthers?: true;
   /**
    * Checks how the fields fit together, and returns the request for all later states.
    * @throws InputFault
@@ -80,7 +78,7 @@ export function machineInput<Entries extends v.ObjectEntries, Checked>(
   const parse = (input: unknown, nowMs?: number) => {
     try {
       const entries = definition.fields(nowMs);
-      const typed = definition.ignoresOthers ? { ...(input as Fields) } : pickKnownFields(input, Object.keys(entries));
+      const typed = pickKnownFields(input, Object.keys(entries));
       const parsed = v.safeParse(v.object(entries), typed, { abortEarly: true });
       if (!parsed.success) throw toInputFault(parsed.issues[0]);
       const plain = Object.entries(parsed.output).filter(([name]) => name in typed);

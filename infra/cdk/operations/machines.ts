@@ -200,7 +200,10 @@ function createSchedules(
   const role = new Role(scope, 'SchedulesRole', { assumedBy: new ServicePrincipal('events.amazonaws.com') });
   // The test does not load the members, so the time matters little.
   const schedule = Schedule.cron({ hour: '2', minute: '17' });
-  new Rule(scope, 'NightlyRestoreTest', { schedule, targets: [new SfnStateMachine(machines.TestRestore, { role })] });
+  new Rule(scope, 'NightlyRestoreTest', {
+    schedule,
+    targets: [new SfnStateMachine(machines.TestRestore, { role, input: RuleTargetInput.fromObject({}) })],
+  });
   // On days without a window, Maintenance only checks.
   const { hour, minute } = maintenanceWindow === undefined ? { hour: 9, minute: 43 } : windowOf(maintenanceWindow);
   new Rule(scope, 'DailyMaintenance', {

@@ -7,7 +7,7 @@ import { putBackupRequest, putRestoreTest, readBackup, readDormant, readRestoreT
 import type { Handler } from '../../operations.ts';
 import { explain } from '../../shared/decide/explanation.ts';
 import type { Caught } from '../../shared/tasks.ts';
-import { describeIgnoredFields, restoreTestInput } from '../decide/restoreTestRequest.ts';
+import { restoreTestInput } from '../decide/restoreTestRequest.ts';
 
 /** Characters of the cause in the record. This keeps the status short, and the execution has the whole cause. */
 const longestCause = 500;
@@ -35,8 +35,7 @@ const beginsWithinMs = 120_000;
 
 /** @throws Fault `InvalidInput`; `PreflightFailed` if the cluster has no members */
 export const requestBackup: Handler<'requestBackup'> = async ({ request }) => {
-  const warnings = describeIgnoredFields(request);
-  if (!restoreTestInput.read(request).backup) return { isAwaited: false, ...(warnings.length > 0 && { warnings }) };
+  if (!restoreTestInput.read(request).backup) return { isAwaited: false };
   if (isDormant(await readDormant()))
     throw new Fault('PreflightFailed', 'the cluster has no members that can make a backup. Its data is in the bucket');
   const requestedAt = new Date().toISOString();

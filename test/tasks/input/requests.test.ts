@@ -45,7 +45,7 @@ test.each<[Machine, object, object]>([
   ['RestoreKeys', { prefix: '', snapshot: 'false', onlyMissing: 'false' }, { prefix: '', onlyMissing: false }],
   ['AdoptCluster', { ignore: 'memory', emptyGroup: 'false' }, { ignore: ['memory'], emptyGroup: false }],
   ['TestRestore', { backup: 'true' }, { backup: true }],
-  ['TestRestore', { 'detail-type': 'Scheduled Event' }, { backup: false }],
+  ['TestRestore', {}, { backup: false }],
 ])('%s accepts %j', (machine, input, checked) => {
   expect(inputs[machine].read(input, nowMs)).toMatchObject(checked);
 });
@@ -76,8 +76,6 @@ describe.each(Object.keys(inputs) as Machine[])('%s', (machine) => {
       expectLabelled(() => inputs[machine].refusal({ [name]: { toString: [] } }, nowMs), name).not.toThrow();
   });
 
-  if (machine === 'TestRestore') return;
-
   test('refuses other inputs with its example, and huge ones with a short message', () => {
     for (const input of [null, 'all', []]) expectRefusal(machine, input, `Example input: ${JSON.stringify(example)}`);
     for (const name of ['constructor', '__proto__'])
@@ -86,7 +84,7 @@ describe.each(Object.keys(inputs) as Machine[])('%s', (machine) => {
     expect(() => read({ ['x'.repeat(100_000)]: 1 })).toThrow(/^.{1,999}$/);
   });
 
-  if (machine === 'ClusterBootstrap') return;
+  if (machine === 'ClusterBootstrap' || machine === 'TestRestore') return;
 
   test('is a dry run exactly if the operator has asked for one', () => {
     const typed = [true, 'true', ' True', false, 'false'];

@@ -85,12 +85,6 @@ test('a wrong request, and one for a cluster without members, change nothing', a
   expect(await isDue()).toBe(false);
 });
 
-test.each([{}, { backup: false }, { source: 'aws.events' }, null, 'text'])('%j requests no backup', async (request) => {
+test.each([{}, { backup: false }])('%j requests no backup', async (request) => {
   expect([await tasks.requestBackup({ request }), await isDue()]).toEqual([{ isAwaited: false }, false]);
-});
-
-test('a field without effect gets a warning, but the event of the nightly rule does not', async () => {
-  const warningsOf = async (request: object) => (await tasks.requestBackup({ request })).warnings;
-  expect(await warningsOf({ Backup: true })).toEqual([expect.stringContaining('Backup: ignored')]);
-  expect(await warningsOf({ 'detail-type': 'Scheduled Event', source: 'aws.events' })).toBeUndefined();
 });

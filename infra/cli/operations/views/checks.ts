@@ -24,7 +24,7 @@ export const backupView: View<never, Tested> = {
     const compared = tested.hashIsEqual ? "The restored data has the same hash as the members' data." : notCompared;
     return {
       details: labelledLines([
-        ['Warning', [...(backup?.warnings ?? []), ...(tested.warnings ?? [])].map(sentence)],
+        ['Warning', (tested.warnings ?? []).map(sentence)],
         ['Backup', [backup?.key ?? tested.base]],
         ['Tested', [`A function has restored the state of ${tested.state}${revision}.`, compared]],
         ['Copy', copy ? [sentence(describeCopyCheck(copy))] : []],
