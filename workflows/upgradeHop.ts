@@ -109,9 +109,7 @@ export function upgradeHop(
   // Each part catches its failures with `explain`. RollingUpgrade then halts, and keeps the lock.
   explain.next(failNested(machine.scope, stateNames.hopFailed));
 
-  if (strategy === 'replace') return requireCallersLock(machine, steps);
-  // A RollingUpgrade of 1.0 that runs during a deployment also sends replacements here. It halts, and can be resumed.
-  return requireCallersLock(machine, steps, Condition.not(replacesInstances('$')));
+  return requireCallersLock(machine, steps);
 }
 
 /**

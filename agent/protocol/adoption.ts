@@ -110,7 +110,7 @@ interface MemberState {
   readonly residentBytes: number;
   /** How far its clock is ahead of this instance's clock, to about a second. */
   readonly clockAheadMs: number;
-  /** This and the following are absent if the member does not show them, and in agents of earlier releases. */
+  /** This and the following are absent if the member does not show them. */
   readonly quotaBytes?: number;
   /** Whether its history has been compacted. */
   readonly isCompacted?: boolean;

@@ -92,7 +92,7 @@ export interface Survey {
   readonly v2Keys: readonly string[] | null;
   /** Why the keys could not be listed; empty if they were, or the v2 API is not served. */
   readonly v2Problem: string;
-  /** Current members that its database of 3.5 marks as removed. Absent if there are none, and in earlier releases. */
+  /** Current members that its database of 3.5 marks as removed. Absent if there are none. */
   readonly markedAsRemoved?: readonly string[];
   /** Why those marks could not be read. */
   readonly marksProblem?: string;

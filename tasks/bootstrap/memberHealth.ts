@@ -56,10 +56,10 @@ export const describeMember: Handler<'describeMember'> = async (input) => {
  * @throws Fault `MembersDisagree`, with the differences; `InstanceLost`
  */
 export const confirmMembership: Handler<'confirmMembership'> = async ({ members, record }) => {
-  const lost = record?.lost ?? [];
-  if (record !== undefined) await failIfLost(members.map(({ member }) => member));
+  const lost = record.lost ?? [];
+  await failIfLost(members.map(({ member }) => member));
   // In a cluster with stored data, members join one by one, and so do the successors.
-  const isOptional = (name: string): boolean => lost.includes(name) || (lost.length > 0 && record?.state === 'created');
+  const isOptional = (name: string): boolean => lost.includes(name) || (lost.length > 0 && record.state === 'created');
   const agreement = judgeAgreement(members, isOptional);
   if (agreement.verdict === 'disagreed') throw new Fault('MembersDisagree', agreement.reasons.join('; '));
   const { verdict: _, ...membership } = agreement;

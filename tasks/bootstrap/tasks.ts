@@ -15,8 +15,7 @@ export interface BootstrapTasks {
   awaitMemberHealth: { input: AwaitMemberHealthInput; output: { commandId: string } };
   describeMember: { input: DescribeMemberInput; output: CommandState };
   dropLostMembers: { input: { record: RecordState }; output: RecordState };
-  /** Executions of earlier releases send no `record`. */
-  confirmMembership: { input: { members: readonly HealthyMember[]; record?: RecordState }; output: Membership };
+  confirmMembership: { input: { members: readonly HealthyMember[]; record: RecordState }; output: Membership };
   markCreated: { input: { execution: string; membership: Membership }; output: { createdAt: string } };
 }
 
@@ -70,7 +69,7 @@ export interface DescribeMemberInput {
   execution: string;
   attempt: number;
   member: RecordedMember;
-  /** As in the command. Absent in executions of earlier releases. */
+  /** As in the command. */
   members?: readonly string[];
 }
 

@@ -37,7 +37,7 @@ export interface GenerationClients {
 export interface WaitedClients {
   /** Number of certificates. */
   readonly count: number;
-  /** Absent if there is no certificate, and in stacks of earlier releases. */
+  /** Absent if there is no certificate. */
   readonly byName?: ClientNames;
   /** At most 50 certificates, ordered by their end. */
   readonly first: readonly WaitedClient[];

@@ -21,7 +21,7 @@ import { recordStop } from './stops.ts';
 export const handler: Handler<'freeOwnLock'> = async ({ execution, run, progress }) => {
   if (run.dryRun && !run.scheduled) return { freed: false };
   const { patchEtcd } = maintenanceSettings();
-  const failure = progress?.failure;
+  const { failure } = progress;
   const round = { execution, works: !run.dryRun, patchEtcd, failure };
   const stop = await recordStop(round);
   const lock = await readLock();

@@ -6,8 +6,8 @@ import type { Caught } from '../shared/tasks.ts';
 export interface MaintenanceTasks {
   checkMaintenance: { input: { request: unknown; execution: string }; output: Run };
   freeOwnLock: {
-    /** `progress` is the whole state, because `failure` can be absent. An execution of an earlier release sends none. */
-    input: { execution: string; run: Run; progress?: { failure?: Caught } };
+    /** `progress` is the whole state, because `failure` can be absent. */
+    input: { execution: string; run: Run; progress: { failure?: Caught } };
     output: { freed: boolean };
   };
   chooseMaintenance: {

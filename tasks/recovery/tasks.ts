@@ -19,9 +19,9 @@ export interface RecoveryTasks {
   /** `hasOthers`: another instance has started etcd since, and none was terminated. */
   terminateMembers: { input: LockHolder & OldMembers; output: { left: number; hasOthers: boolean } };
   storeRecoveredData: { input: LockHolder; output: RecoveryReport };
-  /** Once the cluster serves, it returns the report with its warnings. A machine of an earlier release passes none. */
+  /** Once the cluster serves, it returns the report with its warnings. */
   checkRecovered: {
-    input: LockHolder & { report?: RecoveryReport };
+    input: LockHolder & { report: RecoveryReport };
     output: { serves: boolean; isUnusable: boolean; report?: RecoveryReport };
   };
   restoreClone: { input: { execution: string }; output: { etcdVersion: string; isRestored: boolean } };
@@ -52,7 +52,6 @@ interface RequestedBackup {
   readonly untilMs?: number;
   /** Key of its data in the bucket, once it is made. */
   readonly key?: string;
-  readonly warnings?: readonly string[];
 }
 
 /** `seen` has the ids of all instances that may have had data when the recovery began. */

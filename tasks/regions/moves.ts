@@ -42,10 +42,10 @@ export const chooseMove: Handler<'chooseMove'> = async (input) => {
       if (!(await lowerCapacity(region, capacity))) return chooseMove(input);
   const number = numberMove({ record, groups }, choice.move);
   const move = { ...choice.move, number, label: `${choice.move.step}-${shortenLabel(choice.move.label)}` };
-  const step = buildStep({ record, groups }, move, findStart(stateInput?.plan ?? record));
+  const step = buildStep({ record, groups }, move, findStart(stateInput.plan));
   await noteStep(input, step);
   // A state has one ResultPath, and the console shows the top level first. So the task returns the whole state.
-  return stateInput ? withSummary({ ...stateInput, move, step }, summarizeMove(step, stateInput.plan)) : move;
+  return withSummary({ ...stateInput, move, step }, summarizeMove(step, stateInput.plan));
 };
 
 /**
@@ -64,7 +64,6 @@ export const addMember: Handler<'addMember'> = async (input) => {
       `the Auto Scaling group ${group.name} in ${move.region} cannot launch another member, because its max size is ${group.maxSize}: raise the max size, then resume the operation`,
     );
   if (group.desiredCapacity < wanted) await setDesiredCapacity(move.region, wanted);
-  if (!stateInput?.step) return { desiredCapacity: Math.max(group.desiredCapacity, wanted) };
   const step = { ...stateInput.step, instanceId: await awaitLaunch(move.region, move.known) };
   await noteStep(input, step);
   return withSummary({ ...stateInput, step }, summarizeMove(step, stateInput.plan));

@@ -27,11 +27,11 @@ export interface RegionTasks {
   changeTiming: { input: ChangeTimingInput; output: ChangedTiming };
   awaitTiming: AgentTask<{ member: string; timing: Timing }>;
   allowJoining: { input: LockHolder; output: { open: true } };
-  /** `stateInput` is the whole input of the state. Executions of earlier releases lack it, and get the first output. */
-  chooseMove: { input: LockHolder & { stateInput?: Pick<MoveStep, 'plan'> }; output: NumberedMove | MoveStep };
+  /** `stateInput` is the whole input of the state. */
+  chooseMove: { input: LockHolder & { stateInput: Pick<MoveStep, 'plan'> }; output: MoveStep };
   addMember: {
-    input: LockHolder & { move: NextMove; stateInput?: MoveStep };
-    output: { desiredCapacity: number } | MoveStep;
+    input: LockHolder & { move: NextMove; stateInput: MoveStep & { step: OperationStep } };
+    output: MoveStep;
   };
   removeMember: { input: LockHolder & { move: NextMove }; output: { instance: string } };
   disableRegion: { input: LockHolder; output: { members: RegionMembers } };
@@ -79,7 +79,7 @@ export interface CheckedRegionChange {
   readonly maxRoundTripMs: number;
 }
 
-/** The plan, which is the output of a dry run. That of an earlier release lacks the optional fields. */
+/** The plan, which is the output of a dry run. */
 export interface RegionChangePlan {
   readonly summary?: string;
   readonly cluster: string;
@@ -129,8 +129,7 @@ export interface ChangeTimingInput extends LockHolder {
   /** Empty if the plan knows the round trip, and for a single region, which uses etcd's default timing. */
   measured: readonly MeasuredRoundTrips[];
   maxRoundTripMs: number;
-  /** Absent in executions of earlier releases. */
-  plan?: RegionChangePlan;
+  plan: RegionChangePlan;
 }
 
 export interface NextMove {
@@ -160,7 +159,6 @@ export interface MoveStep {
   readonly step: OperationStep | null;
 }
 
-/** That of an earlier release lacks the optional fields. */
 export interface RegionChangeReport {
   readonly summary?: string;
   readonly cluster: string;

@@ -45,7 +45,7 @@ export interface BeginRotationInput extends LockHolder {
 export interface RotationPlan {
   /** Expected order. The leader may change, so it is determined again before each replacement. */
   readonly order: readonly { readonly instanceId: string; readonly zone: string; readonly leads: boolean }[];
-  /** The most instances that are also replaced, to balance the zones. Absent in the plans of earlier releases. */
+  /** The most instances that are also replaced, to balance the zones. */
   readonly extraReplacements?: number;
   /** Instances that the resumed rotation has replaced. */
   readonly alreadyReplaced: readonly string[];

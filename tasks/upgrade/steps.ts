@@ -60,7 +60,7 @@ export const beginUpgrade: Handler<'beginUpgrade'> = async (input) => {
   return { beganAt: record.beganAt };
 };
 
-/** The replacement of instances, and executions of earlier releases, send no hop. */
+/** The replacement of instances sends no hop. */
 export const awaitHealthyCluster: Handler<'awaitHealthyCluster'> = ({ hop, previous = '', ...holder }) =>
   hop ? awaitHealthAndChoose({ ...holder, previous }, upgradeTo(hop)) : resumable.awaitHealthyCluster(holder);
 
@@ -71,7 +71,6 @@ export const chooseMember: Handler<'chooseMember'> = async (input) => {
   const record = stored && (await withPauseAsEnd(stored, next.step === 'done' ? [] : [next.member]));
   if (next.step !== 'done' && record !== null && isLate(record, new Date().toISOString()))
     throw new Fault('TimeIsUp', `the upgrade stopped before ${next.member}, because its time ended at ${record.until}`);
-  if (input.stateInput === undefined) return next;
   // A state has one ResultPath, and the console shows the top level first. So the task returns the whole state.
   return withSummary({ ...input.stateInput, next }, summarizeStep(next, input.hop, environment('CLUSTER')));
 };

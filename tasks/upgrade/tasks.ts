@@ -13,7 +13,7 @@ export interface UpgradeTasks {
   installRelease: AgentTask<HopMember>;
   allowJoiningAs: { input: LockHolder & { hop: Hop }; output: Admission };
   stopJoining: { input: LockHolder; output: { closed: true } };
-  chooseMember: { input: LockHolder & MemberChoice; output: NextMember | MemberStep };
+  chooseMember: { input: LockHolder & MemberChoice; output: MemberStep };
   upgradeMember: AgentTask<HopMember>;
   checkAlarms: { input: LockHolder & { isBeforeMembers: boolean }; output: BakeCheck };
   backUpMember: AgentTask<HopMember>;
@@ -99,7 +99,7 @@ export interface HopEstimate {
 }
 
 export interface UpgradePlan {
-  /** For a person. Absent in the plans of earlier releases. */
+  /** For a person. The task adds it to the decision's plan. */
   readonly summary?: string;
   readonly cluster: string;
   /** As in the first hop. */
@@ -114,13 +114,13 @@ export interface UpgradePlan {
   readonly releases: readonly { readonly version: string; readonly from: 'bucket' | 'official' | 'installed' }[];
   /** Estimated duration of the whole upgrade. */
   readonly estimatedSeconds: number;
-  /** Its parts, for each hop. Absent in an abandonment, and in the plans of earlier releases. */
+  /** Its parts, for each hop. Absent in an abandonment. */
   readonly estimates?: readonly HopEstimate[];
   /** The data volume with the least space to spare. Absent if no member has reported it. */
   readonly space?: { readonly member: string; readonly neededBytes: number; readonly freeBytes: number };
   /** How long the application's alarms are watched after each member. Absent: they are not read. */
   readonly bakeSeconds?: number;
-  /** Until when there is a rollback, and the way back after that. Absent without hops, and in earlier releases. */
+  /** Until when there is a rollback, and the way back after that. Absent without hops. */
   readonly pointOfNoReturn?: string;
   /** What the alarms do. Absent without the setting `upgradeAlarms`. */
   readonly alarmNotes?: readonly string[];
@@ -144,10 +144,10 @@ export interface MemberChoice {
   hop: Hop;
   /** Member of the previous step. Empty for the first one. */
   previous: string;
-  /** The whole input of the state. Executions of earlier releases do not send it, and get only the next member. */
-  stateInput?: { health?: HealthReport; pauseBetweenMembersSeconds?: number; bake?: BakeCheck };
-  /** How often the state has been retried. Absent in executions of earlier releases. */
-  retries?: number;
+  /** The whole input of the state. */
+  stateInput: { health?: HealthReport; pauseBetweenMembersSeconds?: number; bake?: BakeCheck };
+  /** How often the state has been retried. */
+  retries: number;
 }
 
 /** The input of a member's step. It also has the other fields of `stateInput`. */

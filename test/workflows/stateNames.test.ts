@@ -1,4 +1,4 @@
-/** Commands of every release read these states by name, so the names stay those of commit 83c28ed9. */
+/** The commands read these states by name, also in the executions of a stack of the previous release. */
 import { expect, test } from '@jest/globals';
 import { anyMemberUpgrade, commonName, isBriefState, stateNames } from '../../workflows/states/stateNames.ts';
 import { definitionOf, statesOf } from './definitions.ts';

@@ -92,7 +92,7 @@ export function replaceInstances(machine: MachineScope, holder: LockHolderPaths,
 }
 
 /**
- * Returns the replacements of an upgrade. Released commands build their report from the names of these states, so all
+ * Returns the replacements of an upgrade. The commands build their report from the names of these states, so all
  * instances share them. The states before them count the instances.
  */
 export function replaceInstancesInLoop(

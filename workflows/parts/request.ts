@@ -38,13 +38,9 @@ export function receiveRequest({ scope, usage }: MachineScope, parameters: Recor
  * Returns the first state of an internal machine. Without the lock of another execution, it ends with the usage.
  * @param conditions on the input, besides the lock
  */
-export function requireCallersLock(
-  { scope, usage }: MachineScope,
-  work: IChainable,
-  ...conditions: Condition[]
-): Choice {
+export function requireCallersLock({ scope, usage }: MachineScope, work: IChainable): Choice {
   const hasLock = ['$.execution', '$.token'].map((path) => Condition.isPresent(path));
   return new Choice(scope, 'Started by an operation?', { comment: usage })
-    .when(Condition.and(...hasLock, ...conditions), work, yes)
+    .when(Condition.and(...hasLock), work, yes)
     .otherwise(new Fail(scope, 'Start by hand refused', { error: invalidInput, cause: usage }));
 }

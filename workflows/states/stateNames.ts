@@ -1,6 +1,6 @@
 /**
  * The names of the states that the commands read in the history of an execution. They are a protocol: a command also
- * follows the executions of a stack of another release. test/workflows/stateNames.test.ts holds them unchanged.
+ * follows the executions of a stack of the previous release. test/workflows/stateNames.test.ts holds them unchanged.
  */
 export const stateNames = {
   // Every operation that takes the lock.

@@ -163,7 +163,6 @@ function formatUniqueName(name: string): string {
 
 /** Returns the event of `tasks/shared/dispatch.ts`. */
 function buildEvent(task: TaskName, payload: object, isInternal: boolean): TaskInput {
-  // The whole input, because a path to a field that a parent of an earlier release lacks would fail the execution.
   const parent = isInternal && { parent: '$$.Execution.Input' };
   const caller = renderPaths({ state: '$$.State.Name', execution, redrives, ...parent });
   return TaskInput.fromObject({ task, input: renderPaths(payload), ...caller });

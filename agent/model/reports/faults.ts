@@ -236,7 +236,7 @@ export class Fault extends Error {
   }
 }
 
-/** Errors of AWS that a task does not report as `AwsUnavailable`: executions of earlier releases retry only these. */
+/** Errors of AWS that a task reports by their own names, and not as `AwsUnavailable`. Every state retries them. */
 export const throttlingNames: readonly string[] = [
   'ProvisionedThroughputExceededException',
   'ThrottlingException',

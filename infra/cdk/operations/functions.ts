@@ -15,7 +15,7 @@ import { type Operation, operations } from '../../../tasks/operations.ts';
 import { longestTaskSeconds, longestTransferSeconds } from '../../../workflows/states/retryPolicies.ts';
 import { tasksLogName } from '../names.ts';
 import type { Settings } from '../settings/settings.ts';
-import { type Grant, joined, ofMachine, type Resources } from './grants.ts';
+import { type Grant, joined, type Resources } from './grants.ts';
 import { grantOf } from './permissions.ts';
 import { acceptFinding, acceptWildcardsOfRole } from './wildcards.ts';
 
@@ -124,17 +124,6 @@ export type OperationFunctions = Readonly<Record<Exclude<Operation, 'regions' | 
   readonly regions?: IFunction;
 };
 
-/**
- * A function reads whether an execution of an earlier release was redriven (tasks/shared/redrive.ts). These machines call
- * it besides those that its tasks describe anyway.
- */
-const otherCallers: Readonly<Partial<Record<Operation, readonly string[]>>> = {
-  bootstrap: ['ClusterBootstrap'],
-  upgrade: ['UpgradeHop', 'UpgradeHopByReplacement'],
-  tls: ['ReconfigureMembers'],
-  recovery: ['RestoreKeys', 'TestRestore', 'ClusterBootstrap'],
-};
-
 export function createOperationFunctions(scope: Stack, props: OperationFunctionsProps): OperationFunctions {
   const { environment, resources, recovery, ...defaults } = props;
   // An upgrade and a recovery can stop the windows.
@@ -153,10 +142,7 @@ export function createOperationFunctions(scope: Stack, props: OperationFunctions
         ...recovery,
         environment: { ...withMaintenance, RECOVERY_LIMITS: JSON.stringify(recovery.limits) },
       }),
-      grant: joined(
-        ...[...permissions].map((permission) => grantOf(permission, resources)),
-        ...(otherCallers[operation] ?? []).map((machine) => ofMachine(resources, machine, 'states:DescribeExecution')),
-      ),
+      grant: joined(...[...permissions].map((permission) => grantOf(permission, resources))),
     });
   };
   return {

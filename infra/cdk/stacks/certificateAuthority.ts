@@ -72,7 +72,7 @@ export function createCertificateAuthority(scope: Stack, props: CertificateProps
       assumedBy: new ServicePrincipal('lambda.amazonaws.com'),
       description: `etcd ${cluster}: signs certificates`,
     }),
-    grant: joined(signing(keys, resources), grantOf('describeAuthorityRotations', resources)),
+    grant: signing(keys, resources),
   });
   Tags.of(signer).add(signerTag, cluster);
   const certifier = createFunction(scope, 'CertifyInstance', {

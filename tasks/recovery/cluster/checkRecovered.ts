@@ -38,8 +38,7 @@ export const handler: Handler<'checkRecovered'> = async (input) => {
     throw new Fault('MemberNotHealthy', `the new cluster has started, but ${corruptText}`);
   await writeOwnRecord({ ...record, endedAt: new Date().toISOString() });
   const warnings = [...(started.alarms.includes('NOSPACE') ? [noSpaceText] : []), ...describeShortfalls(started)];
-  const finalReport = report && { report: { ...report, ...(warnings.length > 0 && { warnings }) } };
-  return { serves: true, isUnusable: false, ...finalReport };
+  return { serves: true, isUnusable: false, report: { ...report, ...(warnings.length > 0 && { warnings }) } };
 };
 
 /**

@@ -130,7 +130,6 @@ export const putKeys: Handler<'putKeys'> = async ({ execution, object, request =
   const member = await awaitHealthyMember(execution);
   const id = `${execution.split(':').at(-1)}/put-keys/${member.instanceId}`;
   const { onlyMissing, withLeases, dryRun, ignore = [] } = request;
-  // An agent of 1.0 rejects these fields, so it never writes in a dry run, and still accepts a plain `put`.
   const input = {
     object,
     ...(onlyMissing && { onlyMissing }),

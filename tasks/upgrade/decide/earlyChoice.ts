@@ -10,7 +10,7 @@ const oldestChoiceMs = 5_000;
  * Returns the choice that the wait for health has made; undefined if the agents have to be queried again. A redrive
  * does not get here: it starts a new hop, and the tasks refuse that of the hop itself.
  */
-export function findEarlyChoice({ stateInput = {}, retries }: MemberChoice, nowMs: number): NextMember | undefined {
+export function findEarlyChoice({ stateInput, retries }: MemberChoice, nowMs: number): NextMember | undefined {
   const { health, pauseBetweenMembersSeconds, bake } = stateInput;
   const followsAtOnce = pauseBetweenMembersSeconds === 0 && bake === undefined && retries === 0;
   if (!followsAtOnce || health?.choice === undefined) return undefined;

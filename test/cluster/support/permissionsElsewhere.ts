@@ -86,10 +86,6 @@ export const elsewhere: readonly { readonly of: RegExp; readonly why: string }[]
     why: 'A halt and its redrive: test/simulation/schedules/redriveStories.ts.',
   },
   {
-    of: /^(SignCertificatesRole\w* states:DescribeExecution |\w+TasksRole\w* states:DescribeExecution on \S*-(ClusterBootstrap|UpgradeHop\w*|ReconfigureMembers):)/,
-    why: 'Executions of an earlier release: test/cluster/earlierReleases/haltedUpgrade.long.test.ts.',
-  },
-  {
     of: /^SchedulesRole\w* states:StartExecution /,
     why: 'Rules start these machines every day: test/infra/local/aws/events/events.test.ts, test/simulation/schedules/year.ts.',
   },

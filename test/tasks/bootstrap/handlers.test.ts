@@ -2,7 +2,6 @@
 import { expect, jest, test } from '@jest/globals';
 import { documents } from '../../../infra/local/aws/wire/documents.ts';
 import { handler } from '../../../tasks/bootstrap/index.ts';
-import { confirmMembership } from '../../../tasks/bootstrap/memberHealth.ts';
 import { findInstances, markCreated, readClusterRecord, writeBootstrapRecord } from '../../../tasks/bootstrap/steps.ts';
 import {
   at,
@@ -167,9 +166,12 @@ test('members are confirmed only if they report the same cluster', async () => {
     waitedMs: 0,
     members: [one, two],
   });
-  const confirmed = confirmMembership({ members: [report(one), report(two)] });
+  inGroup(one, two);
+  const confirmed = run('confirmMembership', { members: [report(one), report(two)], record: {} });
   await expect(confirmed).rejects.toMatchObject(fault('MembersDisagree', 'different cluster ids'));
-  expect(await confirmMembership({ members: [{ ...report(one), members: [one] }] })).toMatchObject({ clusterId: one });
+  expect(await run('confirmMembership', { members: [{ ...report(one), members: [one] }], record: {} })).toMatchObject({
+    clusterId: one,
+  });
 });
 
 test('a clone accepts NOSPACE, and its output says what is refused and what fell short', async () => {
@@ -179,9 +181,10 @@ test('a clone accepts NOSPACE, and its output says what is refused and what fell
   const wanted = { member: { name: one, instanceId: one }, members: [], etcdVersion: null };
   await run('awaitMemberHealth', { ...wanted, attempt: 1, taskToken: 'task' });
   expect(sent.commands).toMatchObject([{ input: { isRestored: true } }]);
+  inGroup(one);
   const members = [{ member: one, members: [one], hasNoSpace: true }];
   const warnings = [expect.stringContaining('refuses other writes'), 'the revisions are not higher'];
-  expect(await run('confirmMembership', { members })).toMatchObject({ warnings });
+  expect(await run('confirmMembership', { members, record: {} })).toMatchObject({ warnings });
 });
 
 const firstMembers = [one, two, three].map((instanceId) => ({ instanceId, zone: 'a' }));

@@ -272,6 +272,7 @@ const records = {
   regions: changeRecord({ token: 3, home, second }),
 };
 const stepInput = {
+  stateInput: {},
   request: { action: 'upgrade', to },
   hop: { kind: 'patch', from, to },
   previous: '',

@@ -2,7 +2,6 @@
 
 import { expect, jest, test } from '@jest/globals';
 import { findInstances } from '../../../tasks/bootstrap/steps.ts';
-import type { MoveStep } from '../../../tasks/regions/tasks.ts';
 import { terminateUnjoined } from '../../../tasks/regions/terminateUnjoined.ts';
 import { stubVariable, unstubVariables } from '../../environment.ts';
 import { setAgents } from '../../fakes/agents.ts';
@@ -182,18 +181,19 @@ export function regionTests(): void {
     expect(changes).toEqual(calls);
   });
 
+  const choose = () => run('chooseMove', { stateInput: { plan: record } });
+
   test('a move is chosen after a transient problem, but not while a member is unhealthy', async () => {
     await changing([], 1, { to: { home: 4, second: 0 } });
     setAgents({}, { 'i-2': { unwell: 'i-2 lags', forMs: 70_000 } });
-    await fails(run('chooseMove'), 'MemberNotHealthy', 'before the next member: i-2 lags');
+    await fails(choose(), 'MemberNotHealthy', 'before the next member: i-2 lags');
     const label = expect.stringMatching(/^add-[0-9a-f]{16}$/);
-    expect(await run('chooseMove')).toMatchObject({ step: 'add', region: home, known: three, label });
+    expect((await choose()).move).toMatchObject({ step: 'add', region: home, known: three, label });
     expect(changes).toEqual(['write lock', 'write lock']);
   });
 
   test('the summary and the lock name the member of each move, and its region', async () => {
     await changing([]);
-    const choose = () => run('chooseMove', { stateInput: { plan: record } }) as Promise<MoveStep>;
     const adding = await choose();
     expect(adding.summary).toContain(`adds a new instance in ${second}, as move 1 of 2 from 3 + 0 to 2 + 1`);
     before('DescribeAutoScalingGroups', 3, () => setGroup(['i-8'], { region: second }));
@@ -209,11 +209,11 @@ export function regionTests(): void {
 
   test('unused capacity is lowered at the end, but an instance that starts meanwhile is removed by name', async () => {
     await changing([], 1, { to: record.from });
-    expect(await run('chooseMove')).toMatchObject({ step: 'done' });
+    expect((await choose()).move).toMatchObject({ step: 'done' });
     expect(changes).toEqual(['write lock', 'SetDesiredCapacity 0', 'write lock']);
     setGroup([], { region: second, desired: 1 });
     before('DescribeAutoScalingGroups', 3, () => setGroup(['i-8'], { region: second }));
-    expect(await run('chooseMove')).toMatchObject({ step: 'remove', old: 'i-8' });
+    expect((await choose()).move).toMatchObject({ step: 'remove', old: 'i-8' });
     expect(groupIn(second).desired).toBe(1);
   });
 
@@ -224,8 +224,11 @@ export function regionTests(): void {
   ])('addMember for the member i-8 in %j changes a capacity of %d to %d', async (ids, desired, wanted, calls) => {
     setGroup(ids, { region: second, desired, maxSize: wanted });
     await given();
-    const added = await runTwice('addMember', { move: { region: second, known: [...three, 'i-8'] } });
-    expect(added).toEqual({ output: { desiredCapacity: wanted }, changes: ['write lock', ...calls] });
+    const move = { region: second, known: [...three, 'i-8'] };
+    for (const expected of [calls, []]) {
+      await run('addMember', { move, stateInput: { plan: record, step: {} } });
+      expect([groupIn(second).desired, changes.filter((one) => one !== 'write lock')]).toEqual([wanted, expected]);
+    }
   });
 
   test('addMember fails at the max size', async () => {

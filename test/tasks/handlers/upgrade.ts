@@ -4,7 +4,6 @@ import { randomUUID } from 'node:crypto';
 import { expect, test } from '@jest/globals';
 import { beginPause, toPauseRecord } from '#model/record/pause.ts';
 import { readStop, recordStop } from '../../../tasks/maintenance/stops.ts';
-import type { NextMember } from '../../../tasks/shared/tasks.ts';
 import { handler } from '../../../tasks/upgrade/index.ts';
 import type { MemberStep } from '../../../tasks/upgrade/tasks.ts';
 import { stubVariable } from '../../environment.ts';
@@ -189,9 +188,9 @@ export function upgradeTests(): void {
     await given();
     const unwell = { unwell: 'no leader', forMs: 70_000 };
     setAgents({ version: from }, { 'i-1': { ...unwell, version: to }, 'i-2': unwell });
-    const choose = (previous: string) => run('chooseMember', { hop, previous });
+    const choose = (previous: string) => run('chooseMember', { hop, previous, stateInput: {} });
     await fails(choose(''), 'MemberNotHealthy', 'the upgrade stopped before the next member: no leader');
-    expect(await choose('')).toMatchObject({ step: 'upgrade', member: 'i-1', remaining: 3 });
+    expect((await choose('')).next).toMatchObject({ step: 'upgrade', member: 'i-1', remaining: 3 });
     await fails(choose('i-1'), 'MemberNotHealthy', 'i-1 is still not in the expected state');
   });
 
@@ -209,8 +208,8 @@ export function upgradeTests(): void {
       [item]: pause,
     });
     setAgents({ version: to }, { 'i-1': { version: from } });
-    const chosen = run('chooseMember', { hop, previous: '' }) as Promise<NextMember>;
-    expect(await chosen.then(({ step }) => step).catch(({ name }) => name)).toBe(outcome);
+    const chosen = run('chooseMember', { hop, previous: '', stateInput: {} });
+    expect(await chosen.then(({ next }) => next.step).catch(({ name }) => name)).toBe(outcome);
   });
 
   const orderOf = (...versions: readonly string[]) => versions.map((version) => ({ version }));
@@ -287,7 +286,6 @@ export function upgradeTests(): void {
     ['after a bake time', 'i-3', { state: { bake: { isOver: true } } }],
     ['in a retry', 'i-3', { input: { retries: 1 } }],
     ['after a delay', 'i-3', { meanwhile: () => pass(10_000) }],
-    ['for a definition of 1.2', 'i-3', { input: { retries: undefined } }],
     ['after a change of the group', 'MemberNotHealthy', { meanwhile: () => setGroup(['i-1', 'i-2']) }],
     ['in a redrive', 'Redriven', {}],
   ])(
@@ -314,7 +312,7 @@ export function upgradeTests(): void {
   );
 
   test.each([
-    ['a definition of 1.2', {}],
+    ['a replacement', {}],
     ['a member that has kept its release', { hop, previous: 'i-1' }],
   ])('the wait for health makes no choice for %s', async (_, input) => {
     await given();

@@ -52,7 +52,7 @@ test('no task acts after its execution has lost the lock', async () => {
   member(one);
   await record({ lock: { ...lock, token: 6 }, recovering });
   const store = () => tasks.storeMemberData({ ...held, member: one, taskToken: 'task' });
-  for (const task of [begin, store, () => terminate([one]), () => checkRecovered(held)])
+  for (const task of [begin, store, () => terminate([one]), () => checkRecovered({ ...held, report: partly({}) })])
     await expect(task()).rejects.toMatchObject({ name: 'LockHeld' });
   expect(sent).toEqual({ commands: [], terminated: [] });
 });
@@ -234,7 +234,7 @@ test.each<[string, object, boolean, boolean, unknown[]]>([
 ])('the recovery %s', async (_what, dormant, serves, isUnusable, expected) => {
   const before = { ...recovering, chosenAt: at(1), notLoaded: ['archive'] };
   await record({ lock, recovering: before, dormant: { ...chosen, ...dormant } });
-  expect(await checkRecovered(held)).toEqual({ serves, isUnusable });
+  expect(await checkRecovered({ ...held, report: partly({}) })).toEqual({ serves, isUnusable, ...(serves && { report: {} }) });
   const after = await item('recovering');
   expect([after?.endedAt, after?.chosenAt, after?.notLoaded]).toEqual(expected);
 });
@@ -250,9 +250,9 @@ test.each([
   ['an earlier agent has not recorded', {}],
 ])('a recovery fails under the alarm CORRUPT, which %s, and ends once it is disarmed', async (_what, start) => {
   await record({ lock, recovering, dormant: { ...chosen, resumedAt: at(2), ...start } });
-  expect(await checkRecovered(held)).toMatchObject({ serves: false });
+  expect(await checkRecovered({ ...held, report: partly({}) })).toMatchObject({ serves: false });
   member(one, servingWith('CORRUPT'));
-  await expect(checkRecovered(held)).rejects.toMatchObject(fault('MemberNotHealthy', 'refuses all writes'));
+  await expect(checkRecovered({ ...held, report: partly({}) })).rejects.toMatchObject(fault('MemberNotHealthy', 'refuses all writes'));
   expect((await item('recovering'))?.endedAt).toBeUndefined();
   member(one, servingWith());
   expect(await checkRecovered({ ...held, report })).toEqual({ serves: true, isUnusable: false, report });

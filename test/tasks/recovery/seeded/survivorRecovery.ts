@@ -1,4 +1,5 @@
 /** Recovers the newest state beside surviving members, as an operator does who confirms each loss that is named. */
+import { partly } from '../../../partly.ts';
 import { hash } from 'node:crypto';
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -109,7 +110,7 @@ export async function recoverBeside(given: readonly Survivor[], version: string)
       const report = await choose(held);
       const restored = await startNewMember();
       if (restored !== null) return { plan: plans[0] as RecoveryPlan, report, restored };
-      await check(held);
+      await check({ ...held, report: partly({}) });
     }
   }
 

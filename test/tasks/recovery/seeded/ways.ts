@@ -1,4 +1,5 @@
 /** The ways to restore a state, each through the tasks of its state machine. */
+import { partly } from '../../../partly.ts';
 import { rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -87,7 +88,7 @@ export const ways = {
     await record({ lock });
     await beginRecovery({ ...held, plan: planned });
     await choose(held);
-    return startWithChoice(() => check(held).then(() => choose(held)));
+    return startWithChoice(() => check({ ...held, report: partly({}) }).then(() => choose(held)));
   },
 
   /** It takes no revision. */
