@@ -122,17 +122,13 @@ export function otherInstances(region: string, cluster: string): Promise<readonl
 export async function placedInstances(region: string, cluster: string): Promise<readonly Placed[]> {
   const config = { client: client(region) };
   const Filters = [isRunning, { Name: `tag:${clusterTag}`, Values: [cluster] }];
-  const [reservations, vpcs] = await Promise.all([
-    listed(paginateDescribeInstances(config, { Filters }), (page) => page.Reservations),
-    listed(paginateDescribeVpcs(config, {}), (page) => page.Vpcs),
-  ]);
+  const reservations = await listed(paginateDescribeInstances(config, { Filters }), (page) => page.Reservations);
   return reservations
     .flatMap(({ Instances = [] }) => Instances)
     .map(({ InstanceId = '', Architecture = '', VpcId = '', SubnetId = '' }) => ({
       instanceId: InstanceId,
       architecture: Architecture,
       vpcId: VpcId,
-      cidr: vpcs.find((vpc) => vpc.VpcId === VpcId)?.CidrBlock,
       subnetId: SubnetId,
     }));
 }

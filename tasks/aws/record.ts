@@ -197,6 +197,12 @@ export async function putCopy(member: string, copy: Fields<CopyRecord>): Promise
   await put(`copy#${member}`, copy);
 }
 
+/** No agent may run meanwhile. The next one records its release again. */
+export async function forgetWorkingRelease(): Promise<void> {
+  const { working, ...release } = (await read('agentRelease')) ?? {};
+  if (working !== undefined) await put('agentRelease', release as Fields<Items['agentRelease']>);
+}
+
 /** Writes the settings, as every deployment does. */
 export async function putSettings(settings: ClusterSettings): Promise<void> {
   await put('settings', settings);

@@ -3,7 +3,6 @@ import {
   EC2Client,
   type IpPermission,
   paginateDescribeLaunchTemplateVersions,
-  paginateDescribeSecurityGroupRules,
   paginateDescribeSecurityGroups,
 } from '@aws-sdk/client-ec2';
 import type { MemberSecurityGroups, SecurityRule } from '../regions/decide/securityRules.ts';
@@ -35,14 +34,6 @@ export async function readSecurity(
       });
       return { region, groups };
     }),
-  );
-}
-
-/** Returns the first port of each rule that has this description. */
-export function listPortsOfRules(region: string, groupId: string, description: string): Promise<readonly number[]> {
-  const Filters = [{ Name: 'group-id', Values: [groupId] }];
-  return listed(paginateDescribeSecurityGroupRules({ client: client(region) }, { Filters }), (page) =>
-    page.SecurityGroupRules?.filter((rule) => rule.Description === description).flatMap((rule) => rule.FromPort ?? []),
   );
 }
 

@@ -2,12 +2,10 @@
 import {
   CloudFormationClient,
   DescribeStacksCommand,
-  paginateListStackResources,
   type Stack,
   UpdateTerminationProtectionCommand,
 } from '@aws-sdk/client-cloudformation';
 import { inOwnRegion } from './clients.ts';
-import { listed } from './pages.ts';
 
 const client = inOwnRegion(() => new CloudFormationClient({}));
 
@@ -22,20 +20,6 @@ async function describeStack(StackName: string): Promise<Stack | undefined> {
  */
 export async function stackStatus(StackName: string): Promise<string> {
   return (await describeStack(StackName))?.StackStatus ?? '';
-}
-
-/** Returns whether CloudFormation rolls back the current operation of a stack if it fails. */
-export async function rollsBack(StackName: string): Promise<boolean> {
-  return (await describeStack(StackName))?.DisableRollback !== true;
-}
-
-/** Returns the physical ids of a stack's resources by their logical ids. Unlike outputs, they are reported in an update. */
-export async function readResourceIds(StackName: string): Promise<ReadonlyMap<string, string | undefined>> {
-  const pages = paginateListStackResources({ client: client() }, { StackName });
-  const resources = await listed(pages, (page) => page.StackResourceSummaries);
-  return new Map(
-    resources.map(({ LogicalResourceId = '', PhysicalResourceId }) => [LogicalResourceId, PhysicalResourceId]),
-  );
 }
 
 /** Returns whether an update is being rolled back, or still can be. */

@@ -6,9 +6,7 @@ import { isListedAsRunning } from '../aws/executions.ts';
 import { findGroup } from '../aws/group.ts';
 import { find, readRegionChange, readRotation } from '../aws/record.ts';
 import { homeRegion } from '../aws/regions.ts';
-import { rollsBack } from '../aws/stacks.ts';
 import { parseFarProperties } from './decide/farPreflights.ts';
-import { whyEarlierReleaseUndoesMigration } from './decide/groupSizes.ts';
 import {
   findFinalMembers,
   type GroupInUse,
@@ -53,29 +51,17 @@ export async function listOperationConflicts(
   region: string,
   event: CustomResourceEvent,
 ): Promise<readonly (string | null)[]> {
-  const { OldResourceProperties: old = {}, ResourceProperties: wanted, StackId } = event;
+  const { OldResourceProperties: old = {}, ResourceProperties: wanted } = event;
   const oldFar = parseFarProperties(old);
-  const conflicts = [await whyMembersMustStay(region, old, wanted, StackId)];
+  const conflicts = [await whyMembersMustStay(region, old, wanted)];
   for (const [far, properties] of parseFarProperties(wanted))
-    if (!(await isRegionGivenUp(far)))
-      conflicts.push(await whyMembersMustStay(far, oldFar.get(far) ?? {}, properties, StackId));
+    if (!(await isRegionGivenUp(far))) conflicts.push(await whyMembersMustStay(far, oldFar.get(far) ?? {}, properties));
   return [...conflicts, await whyRegionsMustStay(old, wanted)];
 }
 
-async function whyMembersMustStay(
-  region: string,
-  old: Properties,
-  wanted: Properties,
-  stackId: string,
-): Promise<string | null> {
+async function whyMembersMustStay(region: string, old: Properties, wanted: Properties): Promise<string | null> {
   if (old.Members === wanted.Members) return null;
-  const group = await readGroupInUse(region);
-  const conflict = whyMembersConflict(group, Number(wanted.Members));
-  // The template of 1.0 has neither property, and its own check.
-  const isOfEarlierRelease = old.KeepsCapacity !== undefined && old.RestoresCapacity === undefined;
-  if (conflict !== null || !isOfEarlierRelease || (await find('regions')) === null) return conflict;
-  const refusal = whyEarlierReleaseUndoesMigration(group, Number(old.Members));
-  return refusal !== null && (await rollsBack(stackId)) ? refusal : null;
+  return whyMembersConflict(await readGroupInUse(region), Number(wanted.Members));
 }
 
 async function whyRegionsMustStay(old: Properties, wanted: Properties): Promise<string | null> {

@@ -25,10 +25,11 @@ import {
 } from './decide/deploymentPreflight.ts';
 import { parseFarProperties } from './decide/farPreflights.ts';
 import { readDefaultAuthRefusal } from './defaultAuthRefusal.ts';
+import { whyReleaseIsTooOld } from './olderRelease.ts';
 import { readGroupInUse } from './operationConflicts.ts';
 import { whyNewHomeIsRefused } from './regionRefusals.ts';
 import type { CustomResourceEvent, Outcome } from './respond.ts';
-import { membersOfOneZero, type Refusals, refusalsOfUpdate } from './updateRefusals.ts';
+import { type Refusals, refusalsOfUpdate } from './updateRefusals.ts';
 
 type Properties = CustomResourceEvent['ResourceProperties'];
 
@@ -44,14 +45,16 @@ export async function handler(event: CustomResourceEvent): Promise<Outcome> {
   }
   const status = await stackStatus(StackId);
   const isNew = status === 'CREATE_IN_PROGRESS';
-  if (RequestType === 'Create' && !isNew) await refuseOldStack();
   const [, , , region = '', account = ''] = StackId.split(':');
-  // The other refusals would advise how to create a second cluster.
-  const ofHome = isNew ? await whyNewHomeIsRefused(region, event.ResourceProperties) : null;
-  if (ofHome !== null) throw new Error(ofHome);
+  const isRollback = status.includes('ROLLBACK');
+  // The other refusals would advise how to create a second cluster, or judge properties that an old stack lacks.
+  const first = isNew
+    ? await whyNewHomeIsRefused(region, event.ResourceProperties)
+    : !isRollback && (await whyReleaseIsTooOld(region, event));
+  if (first) throw new Error(first);
   const before = choiceFrom(PhysicalResourceId);
   const facts = await readFacts({ region, account }, event.ResourceProperties, before, isNew);
-  if (before !== null && status.includes('ROLLBACK')) {
+  if (before !== null && isRollback) {
     return outcome(restoredChoice(facts, before, event.OldResourceProperties?.InstanceType), 'none');
   }
   const judged = judgeDeployment(keepsNetwork(event) ? { ...facts, sharedVpc: null } : facts);
@@ -100,7 +103,7 @@ async function refusedElsewhere(ofHome: Properties, account: string): Promise<re
 async function readMembersBefore(region: string, event: CustomResourceEvent): Promise<string> {
   const { OldResourceProperties: old, ResourceProperties: wanted } = event;
   const isChanged = old !== undefined && old.Members !== wanted.Members;
-  return membersOfOneZero(old) ?? (isChanged ? String((await readGroupInUse(region)).members) : 'none');
+  return isChanged ? String((await readGroupInUse(region)).members) : 'none';
 }
 
 function outcome({ instanceType, zones }: Choice, MembersBefore: string): Outcome {
@@ -204,18 +207,6 @@ async function otherZoneIn(
   // The table of a cluster that returns names a zone that its deleted stack has retained.
   if (isNew && ImportedBucket !== undefined) return found;
   return !HostedZoneId && found === (await findSettings())?.hostedZone.id ? null : found;
-}
-
-/**
- * Refuses a stack of version 0.1, whose agents cannot update themselves and do not work with today's tasks. All other
- * resources depend on this one, so CloudFormation has changed none of them (template reference: DependsOn attribute).
- */
-async function refuseOldStack(): Promise<void> {
-  const settings = await findSettings();
-  if (settings === null || settings.agentSha256 !== undefined) return;
-  throw new Error(
-    `the cluster ${settings.cluster} was deployed by version 0.1, which a deployment cannot update. It is unchanged: move its data to a new cluster (docs/updating.md#from-version-01)`,
-  );
 }
 
 async function namesTaken({ Table, Bucket, Role }: Properties): Promise<readonly string[]> {

@@ -1,12 +1,15 @@
-import { describeError } from '../../agent/host/errors.ts';
+import { describeError, fallBackTo } from '../../agent/host/errors.ts';
 import { readAuthority } from '../aws/authorityRecord.ts';
+import { findGroup } from '../aws/group.ts';
 import { deleteKey } from '../aws/keys.ts';
 import { hasBucket } from '../aws/names.ts';
 import { copyObject, deleteBucket, emptyBucket } from '../aws/objects.ts';
 import {
   deleteTable,
+  forgetWorkingRelease,
   isNeverCreated,
   putDeletion,
+  readActiveRegions,
   readBootstrap,
   readDormant,
   readLock,
@@ -29,8 +32,15 @@ export async function handler(event: CustomResourceEvent): Promise<Outcome> {
   const { SourceBucket = '', SourceKey = '', Bucket = '', Key = '', AuthorityKeys = '' } = event.ResourceProperties;
   if (event.RequestType !== 'Delete') await copyObject(SourceBucket, SourceKey, Bucket, Key);
   else await endCluster(Bucket, AuthorityKeys.split(','), await stackStatus(event.StackId));
+  if (event.RequestType !== 'Delete' && (await hasNoInstance().catch(fallBackTo(false)))) await forgetWorkingRelease();
   if (event.RequestType === 'Update') await storeRunningRelease();
   return { physicalId: `s3://${Bucket}/${Key}` };
+}
+
+/** The release that worked before the cluster was switched off or deleted can be too old as a new instance's fallback. */
+async function hasNoInstance(): Promise<boolean> {
+  const groups = await Promise.all((await readActiveRegions()).map((region) => findGroup(region)));
+  return groups.every((group) => group === null || group.instances.length === 0);
 }
 
 /** ClusterBootstrap can end without having stored the release. New members would then depend on GitHub. */

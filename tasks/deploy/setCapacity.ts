@@ -14,7 +14,7 @@ import type { CustomResourceEvent, Outcome } from './respond.ts';
  * the group is deleted, it ends its instances.
  */
 export async function handler(event: CustomResourceEvent): Promise<Outcome> {
-  const { Members, MinSize, MaxSize, MembersBefore } = event.ResourceProperties;
+  const { Members, MinSize, MaxSize } = event.ResourceProperties;
   const outcome = { physicalId: 'capacity' };
   const region = event.StackId.split(':')[3] ?? '';
   if (event.RequestType === 'Delete') {
@@ -24,8 +24,8 @@ export async function handler(event: CustomResourceEvent): Promise<Outcome> {
     return outcome;
   }
   const wanted: Capacity = { least: Number(MinSize), desired: Number(Members), most: Number(MaxSize) };
-  const before = event.OldResourceProperties?.Members ?? MembersBefore;
-  const isNew = before === 'none';
+  const before = event.OldResourceProperties?.Members;
+  const isNew = before === undefined;
   await setSizes(region, isNew ? wanted : await chooseSizes(region, Number(before), wanted, event));
   if (isNew) await awaitInstances(region, wanted.desired);
   return outcome;
@@ -45,7 +45,6 @@ async function chooseSizes(
   if (group === null)
     return limitsAround(wanted, { region, live: (await readGroup(region)).desiredCapacity, operation: null });
   if (!isChanged) return limitsAround(wanted, group);
-  // The preflight of an earlier release does not note what it found.
   const { MembersBefore: found = 'none' } = event.OldResourceProperties ?? {};
   return planRollback(wanted, { wanted: before, found: found === 'none' ? wanted.desired : Number(found) }, group);
 }

@@ -7,11 +7,10 @@
 import { hash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Readable } from 'node:stream';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from '@jest/globals';
 import { buildSync } from 'esbuild';
 import { layoutBelow } from '../../agent/host/layout.ts';
-import { bucketKeys, type Description } from '../../agent/protocol.ts';
+import type { Description } from '../../agent/protocol.ts';
 import { read, write } from '../../infra/local/rehearse/kv.ts';
 import { supervisorContract } from '../agent/host/supervisorContract.ts';
 import { eventually, prepareTestCluster, statusOf, succeeds } from '../cluster/support/cluster.ts';
@@ -21,16 +20,14 @@ import { upgrade } from '../cluster/support/executions.ts';
 import { leaderFirst, settled, terminate } from '../cluster/support/group.ts';
 import { backedUp } from '../cluster/support/maintenance.ts';
 import { lastOfOneZero } from '../cluster/support/olderSources.ts';
-import { itemOf, setInRecord } from '../cluster/support/record.ts';
 import { hasTestFailed } from '../jest/lifecycle.ts';
-import { lenientAws } from '../strictAws.ts';
 import type { Host } from './container.ts';
 import { node } from './guest.ts';
 import { clusterOptions, type HostCluster, oldAssembly, openHostCluster } from './hostCluster.ts';
 import { createNetwork, type Network } from './network.ts';
 import { etcd } from './prepare.ts';
 
-const { dataVolume, releases, agentReleases, agentLog } = layoutBelow('/');
+const { dataVolume, releases, agentReleases } = layoutBelow('/');
 const failVolume = `xfs_io -x -c shutdown ${dataVolume}`;
 
 let network: Network;
@@ -40,8 +37,6 @@ let cluster: HostCluster;
 let booting: Host | undefined;
 
 beforeAll(async () => {
-  // Whichever scenario creates the cluster, a later one may run the agent of 1.0 in it.
-  lenientAws();
   network = await createNetwork();
 });
 afterAll(() => cluster?.close());
@@ -331,36 +326,4 @@ test('an upgrade restarts every member with the new release', async () => {
     const program = await host.sh('readlink /proc/$(systemctl show etcd --value -p MainPID)/exe');
     expect(program).toBe(`${releases}/${etcd.next}/etcd`);
   }
-});
-
-test(`the agent of ${lastOfOneZero} is a safe fallback under the new user data`, async () => {
-  await currentHost();
-  const old = bundleIn(oldAssembly());
-  const { s3 } = cluster.localAws.services;
-  await s3.store.put(cluster.outputs.BucketName ?? '', bucketKeys.agent(old.sha256), Readable.from([old.bytes]));
-  await eventually('the agents have noted their release', () => itemOf(cluster, 'agentRelease'));
-  await setInRecord(cluster, 'agentRelease', 'working', old.sha256);
-  const host = await replaceOldest();
-  await settled(cluster, 3);
-  const isOld = (status: Description) => runs(status, old.sha256);
-  const starts = () => host.sh(`grep -c '"agent started"' ${agentLog}`);
-  const agents = () => host.sh(`readlink /proc/[0-9]*/exe | grep ${node} || true`);
-  await survives(host, async () => {
-    // As the launcher does after three attempts.
-    await eventually('the trial ends', () => host.sh(`cd ${agentReleases}; mv -v current.cjs failed.cjs`));
-    await host.sh('systemctl restart etcd-agent');
-    await reports(host, 'the old agent', isOld);
-    expect(await agents()).not.toBe('');
-    expect(await property(host, 'etcd-agent', 'WatchdogUSec')).toMatch(/^(0|infinity)$/);
-
-    await host.setAttached(false);
-    await host.sh('systemctl stop var-lib-etcd.mount');
-    await eventually('the old agent ends', async () => (await agents()) === '');
-    const before = await starts();
-    await host.reboot();
-    await eventually('two attempts', async () => Number(await property(host, 'etcd-agent', 'NRestarts')) >= 2);
-    expect([await starts(), await host.sh(`ls -A ${dataVolume}`)]).toEqual([before, '']);
-    await host.setAttached(true);
-  });
-  expect(isOld(await healthy(host))).toBe(true);
 });

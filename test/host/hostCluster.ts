@@ -2,6 +2,7 @@
 import { deployCluster } from '../../infra/local/start/deploy.ts';
 import { openTestCluster, prepareTestCluster, succeeds, type TestCluster } from '../cluster/support/cluster.ts';
 import { assemblyOf, lastOfOneZero } from '../cluster/support/olderSources.ts';
+import { updateToOneFour } from '../cluster/support/updates.ts';
 import { createHost, type Host } from './container.ts';
 import type { Network } from './network.ts';
 import { etcd } from './prepare.ts';
@@ -63,8 +64,12 @@ export async function openHostCluster(network: Network, assembly?: string): Prom
     isCurrent: (host) => current.has(host),
     async deployCurrent() {
       if (isDeployed) return;
+      await updateToOneFour(cluster, { etcdVersion: etcd.first });
+      // Today's defaults would restart the members.
+      const settings = { advertiseNames: false, boundLog: false, tuneMemory: false };
+      const prepared = await prepareTestCluster({ ...clusterOptions, settings });
       // These sources have state machines that the earlier release lacks.
-      Object.assign(cluster.outputs, await deployCluster(cluster.localAws, await prepareTestCluster(clusterOptions)));
+      Object.assign(cluster.outputs, await deployCluster(cluster.localAws, prepared));
       isDeployed = true;
     },
   };

@@ -112,9 +112,8 @@ export const taggingParameters = ['ssm:AddTagsToResource', 'ssm:RemoveTagsFromRe
 /**
  * Returns the permission to disable the protection of a stack whose creation failed, so that the next deployment can
  * delete it.
- * @param more other actions on the stack, for which the role has no room in a statement of their own
  */
-export function unprotecting(scope: Stack, ...more: string[]): Grant {
-  const actions = ['cloudformation:DescribeStacks', 'cloudformation:UpdateTerminationProtection', ...more];
+export function unprotecting(scope: Stack): Grant {
+  const actions = ['cloudformation:DescribeStacks', 'cloudformation:UpdateTerminationProtection'];
   return allowing({ actions, resources: [scope.stackId] });
 }

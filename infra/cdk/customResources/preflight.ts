@@ -2,15 +2,15 @@
  * Checks a deployment before CloudFormation changes any other resource, and chooses the instance type and the zones.
  */
 import { type ArnComponents, CfnResource, type Stack } from 'aws-cdk-lib';
-import { CfnSecurityGroupIngress, type ISubnet } from 'aws-cdk-lib/aws-ec2';
+import type { ISubnet } from 'aws-cdk-lib/aws-ec2';
 import type { IConstruct } from 'constructs';
-import { peerPort } from '#model/dns/addresses.ts';
+import { oldestUpdatable } from '#model/record/agentRelease.ts';
 import type { AddressProperties } from '../../../tasks/deploy/decide/addressChange.ts';
 import { getFarProperty } from '../../../tasks/deploy/decide/farPreflights.ts';
 import { formatEntries } from '../../../tasks/shared/decide/regionStacks.ts';
-import { bucketName, memberRoleName, outputParameter, tableName, vpcParameter } from '../names.ts';
+import { bucketName, memberRoleName, queryDocumentName, tableName, vpcParameter } from '../names.ts';
 import { allowing, type Grant, joined, onAnything, type Resources } from '../operations/grants.ts';
-import { grantOf } from '../operations/permissions.ts';
+import { grantOf, sendingDocument } from '../operations/permissions.ts';
 import { adoptionProperty } from '../settings/adoptionSettings.ts';
 import { listClientPorts } from '../settings/clientPorts.ts';
 import type { Place, Region } from '../settings/regions.ts';
@@ -32,15 +32,12 @@ export interface PreflightProps extends Omit<DeployFunction, 'role' | 'scheduleR
 export interface Preflight {
   /** EC2 instance type of the members. */
   readonly instanceType: string;
-  /** Members of the region before a deployment that changes them, or updates from 1.0; otherwise `none`. */
+  /** Members of the region before a deployment that changes them; otherwise `none`. */
   readonly membersBefore: string;
   /** Names of the availability zones of a new VPC. */
   readonly zones: readonly string[];
-  /**
-   * Checks that the rule between the members keeps its logical id. In an existing VPC, the zones of all subnets must
-   * offer the instance type, and no member may run elsewhere.
-   */
-  useNetwork(network: { readonly subnets: readonly ISubnet[]; readonly securityGroup: IConstruct }): void;
+  /** In an existing VPC, the zones of all subnets must offer the instance type, and no member may run elsewhere. */
+  useNetwork(network: { readonly subnets: readonly ISubnet[] }): void;
   /** Makes the home region's preflight check the far regions too. */
   judgeAlso(farStacks: readonly { readonly region: string; readonly preflight: Preflight }[]): void;
   /**
@@ -79,9 +76,10 @@ export function createPreflight(scope: Stack, props: PreflightProps): Preflight 
   };
   const properties: Record<string, string> = {
     Members: String(place.members),
-    // Absent in 1.0, whose template contains the sizes of the group.
+    UpdatesFrom: oldestUpdatable,
+    QueryDocument: queryDocumentName(cluster),
+    // The function of 1.4 reads these two if a user goes back to it.
     KeepsCapacity: 'true',
-    // Absent before 1.3, whose rollbacks set the members of the template.
     RestoresCapacity: 'true',
     InstanceType: settings.instanceType ?? '',
     InstanceTypes: instanceTypes[settings.architecture].join(),
@@ -121,9 +119,10 @@ export function createPreflight(scope: Stack, props: PreflightProps): Preflight 
       // For tasks/aws/functionSize.ts. Without `iam:PassRole`, the function cannot give itself another role.
       ...(isHome ? [allowing({ actions: ['lambda:UpdateFunctionConfiguration'], resources: [functionArn] })] : []),
       ofNames(scope, names),
-      ...(isHome ? [readingParameters(scope, settings)] : []),
+      sendingDocument(resources, queryDocumentName(cluster)),
+      ...(isHome && resources.regions.length > 1 ? [readingFarVpcs(scope, settings)] : []),
       ...(isHome ? (settings.regions ?? []).slice(1).map((far) => readingFar(scope, cluster, far)) : []),
-      unprotecting(scope, 'cloudformation:ListStackResources'),
+      unprotecting(scope),
     ),
   });
   const set = (name: string, value: string) => {
@@ -135,10 +134,7 @@ export function createPreflight(scope: Stack, props: PreflightProps): Preflight 
     instanceType: resource.getAtt('InstanceType').toString(),
     membersBefore: resource.getAtt('MembersBefore').toString(),
     zones: Array.from({ length: place.zones }, (_, index) => resource.getAtt(`Zone${index + 1}`).toString()),
-    useNetwork({ subnets, securityGroup }) {
-      for (const rule of securityGroup.node.children)
-        if (rule instanceof CfnSecurityGroupIngress && rule.toPort === peerPort && rule.sourceSecurityGroupId)
-          resource.addPropertyOverride('PeerRule', rule.logicalId);
+    useNetwork({ subnets }) {
       if (place.vpcId === undefined) return;
       const zones = new Set(subnets.map(({ availabilityZone }) => availabilityZone));
       set('Zones', [...zones].join());
@@ -187,7 +183,6 @@ const readingAccount = joined(
     'ec2:DescribeInstanceTypeOfferings',
     'ec2:DescribeInstanceTypes',
     'ec2:DescribeNatGateways',
-    'ec2:DescribeSecurityGroupRules',
     'ec2:DescribeSubnets',
     'ec2:DescribeVpcEndpoints',
     // Route 53 also requires this permission to list the zones of a VPC (Service Authorization Reference:
@@ -203,18 +198,13 @@ const readingAccount = joined(
     'servicequotas:GetServiceQuota',
     'freetier:GetAccountPlanState',
   ),
+  onAnything('Invocations have no ARN.', 'ssm:GetCommandInvocation'),
   onAnything('This call applies to a VPC, which is not a resource of Route 53.', 'route53:ListHostedZonesByVPC'),
 );
 
-/**
- * The endpoints show the setting `tls` of a release whose preflight lacks that property. The VPC of a far region shows
- * that its stack was deployed for this home region.
- */
-function readingParameters(scope: Stack, { cluster, regions }: Settings): Grant {
-  const names = [
-    outputParameter(cluster, 'ClientEndpoints'),
-    ...(regions ?? []).slice(1).map(({ region }) => vpcParameter(cluster, region)),
-  ];
+/** The VPC of a far region shows that its stack was deployed for this home region. */
+function readingFarVpcs(scope: Stack, { cluster, regions }: Settings): Grant {
+  const names = (regions ?? []).slice(1).map(({ region }) => vpcParameter(cluster, region));
   const resources = names.map((name) => scope.formatArn({ service: 'ssm', resource: `parameter${name}` }));
   return allowing({ actions: ['ssm:GetParameter'], resources });
 }

@@ -68,26 +68,3 @@ SystemCallErrorNumber=EPERM
 [Install]
 WantedBy=multi-user.target
 `;
-
-/** systemd's name of the data volume's mount. Only agents that can run without the volume contain it. */
-export const mountUnit = 'var-lib-etcd.mount';
-
-/**
- * The launcher starts this unit before an agent of 1.0, which takes an empty mount point for a wiped disk. The start
- * waits for the mount, and the end of the mount ends the agent.
- */
-export const mountGuard = {
-  name: 'etcd-agent-mount.service',
-  text: `[Unit]
-Description=Data volume for an etcd agent that cannot run without it
-BindsTo=${mountUnit}
-After=${mountUnit}
-StartLimitIntervalSec=0
-
-[Service]
-Type=oneshot
-RemainAfterExit=yes
-ExecStart=/bin/true
-ExecStop=-/bin/systemctl kill --kill-who=main etcd-agent.service
-`,
-} as const;

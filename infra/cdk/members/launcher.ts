@@ -1,7 +1,6 @@
 /** The script `etcd-agent`, with which systemd, Run Command and operators start the agent. */
 
 import { trialSeconds } from '#model/record/agentRelease.ts';
-import { mountGuard, mountUnit } from './agentUnit.ts';
 
 export interface LauncherOptions {
   /** Node with its options. */
@@ -12,8 +11,6 @@ export interface LauncherOptions {
   readonly releases: string;
   /** Lines that export environment variables. */
   readonly variables?: string;
-  /** Whether systemd mounts a data volume, as on EC2. */
-  readonly hasVolume?: boolean;
   /** How long a new release may run without renaming `next.cjs`. */
   readonly killedAfterSeconds?: number;
 }
@@ -28,26 +25,22 @@ export function launcher({
   bundle,
   releases,
   variables = '',
-  hasVolume = false,
   killedAfterSeconds = trialSeconds,
 }: LauncherOptions): string {
-  const mayRun = hasVolume ? `grep -qF ${mountUnit} "$1" || systemctl start ${mountGuard.name}` : 'true';
   return `#!/bin/sh
 ${variables}RELEASES='${releases}'
 BUNDLE='${bundle}'
-may_run() { ${mayRun}; }
 [ -s "$RELEASES/current.cjs" ] && BUNDLE="$RELEASES/current.cjs"
 if [ "$1" = run ] && [ -s "$RELEASES/next.cjs" ]; then
   if [ "$(cat "$RELEASES/tries" 2>/dev/null)" = xxx ]; then
     mv "$RELEASES/next.cjs" "$RELEASES/failed.cjs" && sync "$RELEASES"
-  elif may_run "$RELEASES/next.cjs" && printf x >> "$RELEASES/tries" && sync "$RELEASES/tries" "$RELEASES"; then
+  elif printf x >> "$RELEASES/tries" && sync "$RELEASES/tries" "$RELEASES"; then
     BUNDLE="$RELEASES/next.cjs"
     # $$ is the process id of the agent after exec. Another program may have it later.
     ({ timeout ${killedAfterSeconds} tail --pid=$$ -f /dev/null
       [ -f "$BUNDLE" ] && grep -qF "$BUNDLE" /proc/$$/cmdline && kill -9 $$; } > /dev/null 2>&1 &)
   fi
 fi
-[ "$1" != run ] || may_run "$BUNDLE" || exit 1
 exec ${node} "$BUNDLE" "$@"
 `;
 }

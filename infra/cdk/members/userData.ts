@@ -12,7 +12,7 @@ import { type ClusterPlace, getGroupName, terminationHook } from '../../../agent
 import type { AgentRelease } from '../customResources/deployment.ts';
 import { proxyVariables, useProxy } from '../network/proxy.ts';
 import type { HttpProxy } from '../settings/accountSettings.ts';
-import { agentUnit, agentWrites, mountGuard } from './agentUnit.ts';
+import { agentUnit, agentWrites } from './agentUnit.ts';
 import { launcher } from './launcher.ts';
 import { userDataRevision } from './revisions.ts';
 
@@ -210,13 +210,7 @@ function keepWorkingAgent({ table, cluster }: ClusterPlace): readonly string[] {
 
 /** @param variables for the launcher */
 function installAgent(place: ClusterPlace, variables: string): readonly string[] {
-  const script = launcher({
-    node: '$NODE $NODE_ARGUMENTS',
-    bundle,
-    releases: agentReleases,
-    variables,
-    hasVolume: true,
-  });
+  const script = launcher({ node: '$NODE $NODE_ARGUMENTS', bundle, releases: agentReleases, variables });
   // The shell of the first boot must only expand the variables for Node. The CDK replaces tokens before.
   const escaped = script.replace(/\$(?!NODE|\{Token\[)/g, '\\$');
   return [
@@ -228,7 +222,6 @@ function installAgent(place: ClusterPlace, variables: string): readonly string[]
     `cat > /usr/local/bin/etcd-agent <<LAUNCHER\n${escaped}LAUNCHER`,
     'chmod 755 /usr/local/bin/etcd-agent',
     `cat > /etc/systemd/system/etcd-agent.service <<'UNIT'\n${agentUnit}UNIT`,
-    `cat > /etc/systemd/system/${mountGuard.name} <<'UNIT'\n${mountGuard.text}UNIT`,
     'sync',
     'systemctl daemon-reload',
     'systemctl enable --now etcd-agent.service',

@@ -61,7 +61,7 @@ export function grantOf(permission: Permission, resources: Resources): Grant {
         : ofImageParameters(resources, resources.regions, 'ssm:GetParameter', 'ssm:PutParameter');
     case 'sendCommand':
       return joined(
-        toOwnInstances(resources),
+        sendingDocument(resources, documentName(resources.cluster)),
         onAnything('Invocations have no ARN.', 'ssm:GetCommandInvocation'),
         // The region of an instance is determined from its Auto Scaling group.
         ...(resources.regions.length === 1 ? [] : [grantOf('describeGroup', resources)]),
@@ -293,10 +293,11 @@ function listing({ bucket }: Resources, ...prefixes: readonly string[]): Grant {
   return allowing({ actions: ['s3:ListBucket'], resources: [bucket.bucketArn], conditions });
 }
 
-function toOwnInstances(resources: Resources): Grant {
-  const { cluster, regions, scope } = resources;
+/** Permission to run a document of Run Command on the cluster's instances. */
+export function sendingDocument(resources: Resources, resourceName: string): Grant {
+  const { regions, scope } = resources;
   const documents = regions.map((region) =>
-    scope.formatArn({ service: 'ssm', region, resource: 'document', resourceName: documentName(cluster) }),
+    scope.formatArn({ service: 'ssm', region, resource: 'document', resourceName }),
   );
   return joined(
     allowing({ actions: ['ssm:SendCommand'], resources: documents }),

@@ -94,7 +94,12 @@ async function startCluster(folder: string, choice: Choice, options: StartOption
   const isNew = !existsSync(`${folder}/cluster.json`);
   const isResized = savedCluster(folder)?.members !== cluster.members;
   if (isNew) saveCluster(folder, cluster);
-  if (prepared) await convertOldFolder(folder, (old) => deployCluster(old, prepared, { noRollback: true }), print);
+  const startLegacy = async (localAws: LocalAws) =>
+    legacy && startOldCluster(localAws, { ...cluster, members: legacy }, print);
+  // Without a rollback, because the next start undoes a failed deployment.
+  const deploy = async (localAws: LocalAws, adoption = {}) =>
+    deployCluster(localAws, prepared ?? (await prepare(adoption)), { noRollback: true });
+  await convertOldFolder(folder, async (old) => deploy(old, (await startLegacy(old)) || {}), print);
   // Only Linux shows which instance has opened a connection, so elsewhere the proxies of one region could cut nothing.
   const links = regions.length > 1 || process.platform === 'linux';
   const opening = openLocalAws({ folder, links, memoryMiB: options.memoryMiB });
@@ -112,10 +117,9 @@ async function startCluster(folder: string, choice: Choice, options: StartOption
   // Without --rtt-ms, an existing cluster keeps its delays.
   const roundTripMs = options.roundTripMs ?? (isNew ? usualRoundTripMs : undefined);
   if (roundTripMs !== undefined) await setRoundTrip(localAws, roundTripMs, regions);
-  const adoption = legacy && (await startOldCluster(localAws, { ...cluster, members: legacy }, print));
+  const adoption = await startLegacy(localAws);
   ensureOldSecret(localAws, settings);
-  // With a rollback, the preflight would refuse a cluster of 1.0 that was stopped during an operation.
-  const outputs = await deployCluster(localAws, prepared ?? (await prepare(adoption)), { noRollback: true });
+  const outputs = await deploy(localAws, adoption || {});
   const alarmAdvice = createUpgradeAlarms(localAws, settings);
   const lasting = await openLastingEndpoints(localAws.services.dns, outputs, { folder, ports: cluster.ports });
   opened.push(lasting.close);

@@ -8,6 +8,7 @@ import { writeDurably } from '../../../agent/host/files.ts';
 import { defaultEtcdVersion } from '../../cdk/settings/settingsSchema.ts';
 import { readSmallFile } from '../../package/smallFile.ts';
 import { makeFolder } from '../aws/regions/folder.ts';
+import { convertChoice } from '../migration/oldChoice.ts';
 import type { SettingValues } from './localUse.ts';
 import type { StartOptions } from './options.ts';
 
@@ -35,12 +36,6 @@ export interface ClusterChoice {
   /** Ports of the endpoints on 127.0.0.1. */
   readonly ports?: readonly number[];
 }
-
-/**
- * Clusters from before TLS was supported have no `tls` field. Releases with at most two regions wrote `secondMembers`,
- * and version 0.1 `remoteMembers`.
- */
-type SavedCluster = Omit<ClusterChoice, 'tls'> & { readonly secondMembers?: number; readonly remoteMembers?: number };
 
 type Layout = Pick<ClusterChoice, 'members' | 'farMembers'>;
 
@@ -115,8 +110,7 @@ export function savedCluster(folder: string): ClusterChoice | null {
   const file = savedAt(folder);
   if (!existsSync(file)) return null;
   try {
-    const { remoteMembers, secondMembers = remoteMembers, ...saved } = JSON.parse(readSmallFile(file)) as SavedCluster;
-    return { tls: false, ...(secondMembers !== undefined && { farMembers: [secondMembers] }), ...saved };
+    return convertChoice(JSON.parse(readSmallFile(file))) as ClusterChoice;
   } catch (error) {
     const help = 'add --fresh to delete the cluster and create a new one, or choose another folder with --data';
     throw new Fault('InvalidInput', `${file} cannot be read (${(error as Error).message}): ${help}`);

@@ -7,7 +7,7 @@ import type { BootstrapRecord, TransportRecord } from '#model/record/record.ts';
 import { besidePort, clusterTransport } from '#model/security/transport.ts';
 import type { AdoptionSettings } from './adoptionDeployment.ts';
 
-/** Properties of the preflight's resource. An absent one is unknown: the templates of earlier releases lack most. */
+/** Properties of the preflight's resource. An absent one is unknown. */
 export interface AddressProperties {
   readonly HostedZoneName?: string;
   /** Empty for a zone of the stack. */

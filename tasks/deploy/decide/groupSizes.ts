@@ -43,24 +43,3 @@ export function planRollback(
     most: Math.max(former.most, failed.found + 1),
   };
 }
-
-/**
- * A rollback to release 1.1 or 1.2 runs that release's function, which sets the members of its template if they differ.
- * @param before members in that template
- */
-export function whyEarlierReleaseUndoesMigration({ region, members }: GroupInUse, before: number): string | null {
-  if (members === before) return null;
-  return `${region}: the deployment changes both the release of the appliance and the members. Its rollback would set the group's capacity from ${members} to ${before}, which undoes a migration. Deploy this release with the former members first, or deploy with --no-rollback`;
-}
-
-/**
- * Returns why a stack whose template contains the capacity must not be updated now, or null. A rollback would apply
- * that template to the group.
- * @param before members in that template
- * @param members in the new settings
- * @param live desired capacity of the group
- */
-export function rollbackRefusal(region: string, before: number, members: number, live: number): string | null {
-  if (members !== before || live === before) return null;
-  return `${region}: the group has a desired capacity of ${live}, and a rollback to the template of release 1.0 would set it to ${before}. Let a running operation end, switch the cluster on, or set members to the number that the region has. Then deploy again. Later deployments do not need this (docs/updating.md#from-release-10)`;
-}

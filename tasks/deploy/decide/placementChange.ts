@@ -8,7 +8,7 @@ export interface Placement {
   readonly vpcId?: string | undefined;
   /** Only in an existing VPC. */
   readonly subnetIds?: readonly string[] | undefined;
-  /** Only in the stack's own VPC, like the next two. The templates of 1.0 lack it. */
+  /** Only in the stack's own VPC, like the next two. */
   readonly cidr?: string | undefined;
   readonly zones?: string | undefined;
   readonly hasNat?: boolean | undefined;
@@ -19,8 +19,6 @@ export interface Placed {
   readonly instanceId: string;
   readonly architecture: string;
   readonly vpcId: string;
-  /** Primary IPv4 block of its VPC. */
-  readonly cidr: string | undefined;
   readonly subnetId: string;
 }
 
@@ -37,11 +35,10 @@ const page = 'docs/accounts.md#change-the-network-or-the-architecture';
 
 /** Returns the reason with the way to make the change, or null. */
 export function placementRefusal(before: Placement, after: Placement, instances: readonly Placed[]): string | null {
-  const [first] = instances;
-  if (first === undefined) return null;
+  if (instances.length === 0) return null;
   const replaced = [
     ...changed('vpcId', before.vpcId, after.vpcId, (id) => id || 'a VPC of the stack'),
-    ...changed('cidr', before.vpcId === '' ? (before.cidr ?? first.cidr) : undefined, after.cidr),
+    ...changed('cidr', before.cidr, after.cidr),
     ...changed('zones', before.zones, after.zones),
   ];
   if (replaced.length > 0)

@@ -13,27 +13,7 @@ export function whyStageDiffers(before: readonly string[], after: readonly strin
   if (after[0] === before[0] && after.includes(owner)) return null;
   if (owner === deployer)
     return `this deployment ${harm}: set the construct's formerStages to ${JSON.stringify(before.slice(0, -1))} (${page})`;
-  return describeClash(describeStage(owner), deployer, JSON.stringify(before));
-}
-
-/**
- * Does the same for a stack of 1.2 or earlier, whose stage shows only in the logical ids of its rules.
- * @param logicalIds of the stack's resources
- * @param peerRule logical id of the rule between the members in the deployment's template
- */
-export function whyRuleIsRenamed(
-  logicalIds: readonly string[],
-  peerRule: string,
-  stages: readonly string[],
-): string | null {
-  const rule = logicalIds.find((id) => /^MemberSecurityGroupfrom\w*MemberSecurityGroup/.test(id));
-  if (rule === undefined || logicalIds.includes(peerRule)) return null;
-  const owner = `the stage whose path follows "from" in the logical id ${rule}`;
-  return describeClash(owner, stages.at(-1) ?? '', 'a list with that path, or to [""] if there is none');
-}
-
-function describeClash(owner: string, deployer: string, formerStages: string): string {
-  return `${owner} has deployed this cluster, but this deployment is from ${describeStage(deployer)}. For a second cluster, set cluster to another name. A move of the construct ${harm}: to keep them, set its formerStages to ${formerStages} (${page})`;
+  return `${describeStage(owner)} has deployed this cluster, but this deployment is from ${describeStage(deployer)}. For a second cluster, set cluster to another name. A move of the construct ${harm}: to keep them, set its formerStages to ${JSON.stringify(before)} (${page})`;
 }
 
 function describeStage(path: string): string {

@@ -11,6 +11,7 @@ import { keepEndpoints, problemsNow, startCli } from '../support/commands.ts';
 import { checkLastingNames } from '../support/dns.ts';
 import { gone, settled, terminate, updateGroup } from '../support/group.ts';
 import { assemblyOf, lastOfOneZero } from '../support/olderSources.ts';
+import { updateToOneFour } from '../support/updates.ts';
 
 const options = { members: 3, etcd: latestPatch('3.5'), tls: true };
 const domain = 'etcd.etcd.internal';
@@ -59,7 +60,9 @@ test('a deployment adds the names under load, with no restart, and leaves a reco
   const before = await processes();
   changeAsOperator('CREATE');
   const clients = await startClients(cluster, { etcd: options.etcd, everyMs: 50, mostLost: 0.02 });
-  const outputs = await deployCluster(cluster.localAws, await prepareTestCluster(options));
+  await updateToOneFour(cluster, { etcdVersion: options.etcd });
+  const settings = { advertiseNames: false, boundLog: false, tuneMemory: false };
+  const outputs = await deployCluster(cluster.localAws, await prepareTestCluster({ ...options, settings }));
   const endpoints = lastingNames(domain).slice(1);
   expect(outputs.ClientEndpoints).toBe(endpoints.map((name) => `https://${name}:2379`).join());
 

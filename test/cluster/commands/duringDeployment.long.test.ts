@@ -1,6 +1,6 @@
 /** The commands and the preflight while CloudFormation reports no outputs: during an update, and during its rollback. */
 import { join } from 'node:path';
-import { expect, jest, test } from '@jest/globals';
+import { expect, test } from '@jest/globals';
 import type { OperatorAccess } from '../../../infra/cdk/operatorPolicies.ts';
 import { variablesOf } from '../../../infra/local/account/account.ts';
 import { stackOf } from '../../../infra/local/aws/cloudformation/stacks.ts';
@@ -11,7 +11,7 @@ import { project } from '../../pages.ts';
 import { createdCluster, eventually, prepareTestCluster, type TestCluster } from '../support/cluster.ts';
 import { type Finished, startCommand } from '../support/commands.ts';
 import { deployAndRollBack } from '../support/failingDeployment.ts';
-import { assemblyOf, lastWithStoredAdvice, sourcesOf } from '../support/olderSources.ts';
+import { sourcesOf } from '../support/olderSources.ts';
 import { credentialsWith } from '../support/operators.ts';
 
 /** Its commands need the outputs. Operators keep the policies that it has printed. */
@@ -70,17 +70,4 @@ test('status, pause, resume and list work in two regions during an update and it
   const { assembly } = await prepareTestCluster({ ...options, settings: { recoveryStorageMiB: 9_000 } });
   await deployAndRollBack(cluster, assembly, { beforeUpdate: useCommands, beforeRollback: useCommands });
   expect(states).toEqual(['UPDATE_IN_PROGRESS', 'UPDATE_ROLLBACK_IN_PROGRESS']);
-});
-
-test('the first update from 1.2 refuses tls: true for plain members, and status works meanwhile', async () => {
-  const former = assemblyOf(lastWithStoredAdvice, { members: 1, etcdVersion: etcd, tls: false });
-  const cluster = await createdCluster({ members: 1, etcd, assembly: former });
-  onTestFinished(cluster.close);
-  const reader = await signInWithReleasedPolicy(cluster, 'read');
-  await eventually('no problems', () => readJson(reader, 'status'));
-
-  const beforeUpdate = jest.fn(() => readJson(reader, 'status'));
-  const { assembly } = await prepareTestCluster({ members: 1, etcd, tls: true });
-  await expect(deployAndRollBack(cluster, assembly, { beforeUpdate })).rejects.toThrow(/^Preflight.*serve only http:/);
-  expect(beforeUpdate).toHaveBeenCalled();
 });

@@ -10,16 +10,13 @@ import { launched, type Template } from '../../infra/cdk/synthesized.ts';
 import { createdCluster, type TestCluster } from '../support/cluster.ts';
 import { deployAndRollBack } from '../support/failingDeployment.ts';
 import { describeGroup, updateGroup } from '../support/group.ts';
-import { assemblyOf, lastOfOneZero } from '../support/olderSources.ts';
 
 const name = 'etcd-etcd';
 const etcd = latestPatch('3.5');
 const settings = { members: 1, etcdVersion: etcd, tls: false, recordTtlSeconds: 1 };
 let cluster: TestCluster;
-let oneZero: string;
 beforeAll(async () => {
-  oneZero = assemblyOf(lastOfOneZero, settings);
-  cluster = await createdCluster({ members: 1, etcd, tls: false, assembly: oneZero });
+  cluster = await createdCluster({ members: 1, etcd, tls: false });
   // Only the sizes count, so no instance has to follow them.
   const suspendedProcesses = (['Launch', 'Terminate'] as const).map((process) => ({ name: process, reason: 'a test' }));
   cluster.localAws.services.autoscaling.updateGroup(name, { suspendedProcesses });
@@ -49,24 +46,6 @@ async function sizes() {
   const { MinSize, DesiredCapacity, MaxSize } = await describeGroup(cluster);
   return [MinSize, DesiredCapacity, MaxSize];
 }
-
-test('the template of 1.0 starts a cluster that is switched off', async () => {
-  await resize([0, 0, 2]);
-  await deploy(oneZero);
-  expect(await sizes()).toEqual([1, 1, 2]);
-});
-
-test('a stack of 1.0 is only updated while its rollback would keep the capacity', async () => {
-  const current = await synthesizedAssembly(settings);
-  await resize([0, 0, 2]);
-  await expect(deploy(current)).rejects.toThrow('a rollback to the template of release 1.0 would set it to 1');
-  expect(await sizes()).toEqual([0, 0, 2]);
-  await resize([1, 1, 2]);
-  await deploy(current, true);
-  expect(await sizes()).toEqual([1, 1, 2]);
-  await deploy(current);
-  expect(await sizes()).toEqual([1, 1, 2]);
-});
 
 test.each<[string, Sizes]>([
   ['that is switched off', [0, 0, 2]],

@@ -1,4 +1,4 @@
-/** Moves a cluster of release 1.0 to a preset, as docs/accounts.md says. */
+/** Moves a cluster to a preset, as docs/accounts.md says. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CloudWatchClient, GetMetricStatisticsCommand } from '@aws-sdk/client-cloudwatch';
 import { expect, test } from '@jest/globals';
@@ -10,7 +10,6 @@ import { deployCluster } from '../../../infra/local/start/deploy.ts';
 import { onTestFinished } from '../../jest/lifecycle.ts';
 import { createdCluster, prepareTestCluster, sdkOptions, type TestCluster, within } from '../support/cluster.ts';
 import { gone, type Member, settled, updateGroup } from '../support/group.ts';
-import { assemblyOf, lastOfOneZero } from '../support/olderSources.ts';
 
 const etcd = latestPatch('3.5');
 
@@ -30,10 +29,9 @@ async function valuesOf(cluster: TestCluster, StartTime: Date, MetricName: Membe
 }
 
 test('a preset is refused while the cluster runs, and keeps the data of one that is switched off', async () => {
-  const assembly = assemblyOf(lastOfOneZero, { etcdVersion: etcd, members: 1, tls: false });
-  const cluster = await createdCluster({ members: 1, etcd, assembly });
+  const cluster = await createdCluster({ members: 1, etcd });
   onTestFinished(cluster.close);
-  const deploy = async (settings = {}) =>
+  const deploy = async (settings: Record<string, unknown>) =>
     deployCluster(cluster.localAws, await prepareTestCluster({ members: 1, etcd, settings }));
   const network = () => createdResources(cluster.localAws.context).filter(({ type }) => /EC2|AutoScaling/.test(type));
   const [old] = (await cluster.members()) as [Member];
@@ -45,7 +43,6 @@ test('a preset is refused while the cluster runs, and keeps the data of one that
   await expect(deploy({ cidr: '10.7.0.0/16' })).rejects.toThrow(/cidr from 10.42.0.0.*clone/);
   expect(network()).toEqual(before);
 
-  await deploy();
   await updateGroup(cluster, { MinSize: 0, DesiredCapacity: 0 });
   await gone(cluster, old.instanceId, 300_000);
   await deploy({ preset: 'development' });

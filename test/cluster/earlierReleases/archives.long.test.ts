@@ -1,20 +1,13 @@
-/** Each release restores the archive of the earlier ones, and the last ones restore today's. 0.1 had no archive. */
+/** The table and the archive that a deleted stack of any release has retained open directly. 0.1 had no archive. */
 import { expect, test } from '@jest/globals';
-import { formatDoubtKey } from '#model/formats/doubts.ts';
+import { readFolder } from '../../../infra/local/rehearse/kv.ts';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';
 import { onTestFinished } from '../../jest/lifecycle.ts';
-import { archived, archiveKeys, etcd, putObject, restoredKeys, writeAll } from '../support/archive.ts';
-import { createdCluster, prepareTestCluster, type TestCluster } from '../support/cluster.ts';
-import {
-  assemblyOf,
-  lastOfFormatFive,
-  lastOfFormatFour,
-  lastOfFormatThree,
-  lastOfFormatTwo,
-  lastOfOneZero,
-  lastWithStoredAdvice,
-  lastWithTwoRegions,
-} from '../support/olderSources.ts';
+import { archived, etcd, restoredKeys, writeAll } from '../support/archive.ts';
+import { createdCluster, prepareTestCluster, succeeds, type TestCluster } from '../support/cluster.ts';
+import { settled } from '../support/group.ts';
+import { assemblyOf } from '../support/olderSources.ts';
+import { formats } from './formats.ts';
 
 const options = { members: 1, etcd, tls: true };
 const optionsOf = (commit: string) => ({ ...options, assembly: assemblyOf(commit, { etcdVersion: etcd, members: 1 }) });
@@ -36,38 +29,16 @@ async function expectRestored(cluster: TestCluster, to: string): Promise<void> {
   }
 }
 
-test.each([
-  lastOfOneZero,
-  lastOfFormatTwo,
-  lastOfFormatThree,
-  lastOfFormatFour,
-  lastOfFormatFive,
-  lastWithStoredAdvice,
-  lastWithTwoRegions,
-])('the archive of %s is restored', async (commit) => {
+test.each(formats.slice(1))('the deleted cluster of %s returns with its keys and its archive', async (commit) => {
   const cluster = await createdCluster(optionsOf(commit));
   const to = await writeAfterBackup(cluster);
-  await deployCluster(cluster.localAws, await prepareTestCluster(options));
-  await expectRestored(cluster, to);
-});
+  await cluster.localAws.destroyStack('etcd-etcd');
 
-test.each([lastOfFormatFour, lastOfFormatFive, lastWithStoredAdvice, lastWithTwoRegions])(
-  "%s restores today's archive",
-  async (commit) => {
-    const earlier = optionsOf(commit);
-    const cluster = await createdCluster(options);
-    const to = await writeAfterBackup(cluster);
-    await deployCluster(cluster.localAws, await prepareTestCluster(earlier));
-    await expectRestored(cluster, to);
-  },
-);
-
-test(`${lastOfFormatThree} restores today's archive, and ignores a mark of doubt`, async () => {
-  const earlier = optionsOf(lastOfFormatThree);
-  const cluster = await createdCluster(options);
-  const to = await writeAfterBackup(cluster);
-  const [, token = ''] = archiveKeys(cluster)[0]?.split('/') ?? [];
-  await putObject(cluster, formatDoubtKey(token, { member: 'i-1', sinceMs: 0, untilMs: Date.now() }), Buffer.alloc(0));
-  await deployCluster(cluster.localAws, await prepareTestCluster(earlier));
+  const returning = await prepareTestCluster({ ...options, settings: { restoreFrom: { cluster: 'etcd' } } });
+  const { FirstExecutionArn = '' } = await deployCluster(cluster.localAws, returning, { importExisting: true });
+  await succeeds(cluster.ended(FirstExecutionArn));
+  // This process still presents the certificate that the earlier release has issued.
+  const [{ address = '' } = {}] = await settled(cluster, 1, 300_000);
+  expect((await readFolder(address, etcd, 'kept')).size).toBe(keys.size);
   await expectRestored(cluster, to);
 });

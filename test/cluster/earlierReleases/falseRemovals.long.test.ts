@@ -5,10 +5,10 @@ import { latestPatch } from '#model/versions/minors.ts';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';
 import { onTestFinished } from '../../jest/lifecycle.ts';
 import { readAdvisedInput } from '../support/alarmGate.ts';
-import { createdCluster, prepareTestCluster, succeeds, within } from '../support/cluster.ts';
+import { createdCluster, prepareTestCluster, succeeds } from '../support/cluster.ts';
 import { runRotation, upgrade } from '../support/executions.ts';
 import { assemblyOf, lastOfFormatFour } from '../support/olderSources.ts';
-import { itemOf } from '../support/record.ts';
+import { awaitUpdatedAgents, updateToOneFour } from '../support/updates.ts';
 import { expectUpgraded } from '../support/upgrade.ts';
 
 test('the plan finds members that 3.6 would reject, and the rotation that it advises lets the upgrade succeed', async () => {
@@ -17,13 +17,9 @@ test('the plan finds members that 3.6 would reject, and the rotation that it adv
   const cluster = await createdCluster({ ...options, assembly });
   onTestFinished(cluster.close);
   await succeeds(upgrade(cluster, { to: '3.5.36' }));
+  await updateToOneFour(cluster, { etcdVersion: options.etcd, tls: false });
   await deployCluster(cluster.localAws, await prepareTestCluster(options));
-  const sha256 = (await itemOf(cluster, 'settings'))?.agentSha256 ?? '';
-  await within(120_000, 'every agent is updated', async () =>
-    (await cluster.members()).every(
-      ({ status }) => status?.agentVersion.endsWith(sha256.slice(0, 7)) && status.member !== null,
-    ),
-  );
+  await awaitUpdatedAgents(cluster);
 
   const to = latestPatch('3.6');
   const refused = await upgrade(cluster, { to });

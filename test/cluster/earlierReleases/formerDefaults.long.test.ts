@@ -9,6 +9,7 @@ import { createdCluster, succeeds, type TestCluster, within } from '../support/c
 import { groupOf, settled } from '../support/group.ts';
 import { backedUp, maintain, publishImage, runningImages } from '../support/maintenance.ts';
 import { assemblyOf, lastOfFormatTwo, lastOfOneFour, lastOfOneZero } from '../support/olderSources.ts';
+import { awaitUpdatedAgents } from '../support/updates.ts';
 
 const settings = { tls: false, recordTtlSeconds: 1 };
 /** The default of both older commits. */
@@ -19,11 +20,7 @@ const readStatuses = async (cluster: TestCluster) => (await settled(cluster, 3, 
 /** Deploys, and waits until all agents run the release of the assembly. */
 async function deploy(cluster: TestCluster, assembly: Parameters<TestCluster['localAws']['deploy']>[0]): Promise<void> {
   await cluster.localAws.deploy(assembly);
-  const published = createdResources(cluster.localAws.context).find(({ type }) => type === 'Custom::ClusterSettings');
-  const release = String(published?.properties.AgentSha256).slice(0, 7);
-  await within(300_000, 'all agents run the release', async () =>
-    (await cluster.members()).every(({ status }) => status?.agentVersion.endsWith(release) && status.member !== null),
-  );
+  await awaitUpdatedAgents(cluster);
 }
 
 async function replaceOne(cluster: TestCluster, version: string): Promise<void> {

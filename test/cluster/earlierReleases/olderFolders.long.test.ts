@@ -5,18 +5,24 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { SFNClient, StartExecutionCommand } from '@aws-sdk/client-sfn';
 import { expect, test } from '@jest/globals';
 import { followExecution } from '../../../infra/cli/executions/follow.ts';
-import { read, write } from '../../../infra/local/rehearse/kv.ts';
+import { read, readFolder, write } from '../../../infra/local/rehearse/kv.ts';
 import type { Endpoints } from '../../../infra/local/start/endpoints.ts';
-import { eventually } from '../support/cluster.ts';
+import { eventually, statusOf } from '../support/cluster.ts';
 import { kill } from '../support/commands.ts';
-import { dataFolder, interrupt } from '../support/npmStart.ts';
-import { lastOfOneZero, lastOfZeroOne, lastWithTwoRegions } from '../support/olderSources.ts';
+import { dataFolder, interrupt, ready } from '../support/npmStart.ts';
+import { lastOfOneZero, lastOfZeroOne, lastWithStoredAdvice, lastWithTwoRegions } from '../support/olderSources.ts';
+import { formats } from './formats.ts';
 import { running, startOf } from './olderStart.ts';
 
-async function operate({ awsEndpoint, region, credentials, outputs }: Endpoints, machine: string, input: object) {
+async function start({ awsEndpoint, region, credentials, outputs }: Endpoints, machine: string, input: object) {
   const states = new SFNClient({ endpoint: awsEndpoint, region, credentials });
   const request = { stateMachineArn: outputs[`${machine}Arn`], input: JSON.stringify(input) };
   const { executionArn = '' } = await states.send(new StartExecutionCommand(request));
+  return { states, executionArn };
+}
+
+async function operate(endpoints: Endpoints, machine: string, input: object) {
+  const { states, executionArn } = await start(endpoints, machine, input);
   const { status, cause } = await followExecution(
     states,
     executionArn,
@@ -32,26 +38,65 @@ function compactionFlags(folder: string): readonly string[] {
   return readFileSync(join(folder, file), 'utf8').match(/--auto-compaction[^"]*/g) ?? [];
 }
 
-test.each([
-  ['0.1', lastOfZeroOne],
-  ['1.0', lastOfOneZero],
-  ['1.3', lastWithTwoRegions],
-])('a stopped cluster of %s keeps its keys and its authority, and is upgraded and rotated', async (_, commit) => {
+const keys = new Map(Array.from({ length: 50 }, (_, number) => [`${number}`, `v${number}`]));
+
+async function expectKeys(address: string, etcd: string): Promise<void> {
+  const found = await readFolder(address, etcd, 'kept');
+  expect(new Map([...found].map(([key, value]) => [key.replace(/.*\//, ''), value]))).toEqual(keys);
+}
+
+test.each(formats)('a stopped cluster of %s keeps its keys and its authority, and is upgraded', async (commit) => {
   const [folder, etcd] = [dataFolder(), '3.5.31'];
   const old = await running(commit, folder, '--members', '1', '--etcd', etcd);
-  await write(old.address, etcd, 'kept', 'yes');
+  for (const [key, value] of keys) await write(old.address, etcd, `kept/${key}`, value);
   const compaction = compactionFlags(folder);
   await interrupt(old.started);
 
   const { endpoints, address } = await running(null, folder);
   expect(endpoints.members).toEqual(old.endpoints.members);
-  expect(await read(address, etcd, 'kept')).toBe('yes');
+  await expectKeys(address, etcd);
   await operate(endpoints, 'RollingUpgrade', { to: '3.5.36' });
+  expect((await statusOf(address))?.etcd.version).toBe('3.5.36');
   expect(compactionFlags(folder)).toEqual(compaction);
+  await expectKeys(address, etcd);
+  if (![lastOfZeroOne, lastOfOneZero, lastWithTwoRegions].includes(commit)) return;
   await operate(endpoints, 'RotateInstances', { reason: 'new image' });
   // The local AWS gives addresses in turn.
-  const next = address.replace(/\d+$/, (host) => String(Number(host) + 1));
-  expect(await read(next, etcd, 'kept')).toBe('yes');
+  await expectKeys(
+    address.replace(/\d+$/, (host) => String(Number(host) + 1)),
+    etcd,
+  );
+});
+
+// No agent updates itself under the lock.
+test('an upgrade that 1.3 was running when it stopped is resumed', async () => {
+  const [folder, etcd] = [dataFolder(), '3.5.31'];
+  const old = await running(lastWithTwoRegions, folder, '--members', '3', '--etcd', etcd);
+  for (const [key, value] of keys) await write(old.address, etcd, `kept/${key}`, value);
+  const readReleases = () =>
+    Promise.all(
+      old.endpoints.members.map(async ({ clientUrl }) => (await statusOf(new URL(clientUrl).hostname))?.etcd.version),
+    );
+  await start(old.endpoints, 'RollingUpgrade', { to: '3.5.36', pauseBetweenMembersSeconds: 600 });
+  await eventually('one member is upgraded', async () => (await readReleases()).includes('3.5.36'));
+  await interrupt(old.started);
+
+  const { endpoints, address } = await running(null, folder);
+  await operate(endpoints, 'RollingUpgrade', { action: 'resume', pauseBetweenMembersSeconds: 0 });
+  expect(await readReleases()).toEqual(['3.5.36', '3.5.36', '3.5.36']);
+  await expectKeys(address, etcd);
+});
+
+test('a folder of 1.2 with an old cluster that waits for its adoption keeps the keys of that cluster', async () => {
+  const [folder, etcd] = [dataFolder(), '2.3.8'];
+  const old = startOf(lastWithStoredAdvice, folder, '--legacy', '3');
+  await ready(old, folder);
+  const [, address = ''] = /runs at http:\/\/([\d.]+)/.exec(old.output()) ?? [];
+  await write(address, etcd, 'kept', 'yes');
+  await interrupt(old);
+
+  await ready(startOf(null, folder), folder);
+  expect(await eventually('the old member', () => read(address, etcd, 'kept'))).toBe('yes');
 });
 
 test('a killed cluster of 0.1 in two regions keeps its v2 keys, also if the conversion is killed', async () => {

@@ -15,6 +15,7 @@ import { keepEndpoints, startCli } from '../support/commands.ts';
 import { testRestore, upgrade } from '../support/executions.ts';
 import { describeGroup } from '../support/group.ts';
 import { assemblyOf, findPreviousRelease, git } from '../support/olderSources.ts';
+import { awaitUpdatedAgents } from '../support/updates.ts';
 import { expectUpgraded } from '../support/upgrade.ts';
 
 const previous = findPreviousRelease() ?? '';
@@ -42,12 +43,8 @@ testIf(previous !== '')('a deployment over the previous release keeps the cluste
   expectLabelled(backup.code === 0, backup.text).toBe(/^ {2}backup:/m.test(backup.stdout));
 
   await deployCluster(cluster.localAws, await prepareTestCluster(options));
-  const settings = createdResources(cluster.localAws.context).find(({ type }) => type === 'Custom::ClusterSettings');
-  const release = String(settings?.properties.AgentSha256).slice(0, 7);
   // The agents change one at a time, so old and new ones work side by side meanwhile.
-  await eventually('all agents run the new release', async () =>
-    (await cluster.members()).every(({ status }) => status?.agentVersion.endsWith(release) && status.member !== null),
-  );
+  await awaitUpdatedAgents(cluster);
   expect({ resources: lasting(), processes: await processes() }).toEqual(before);
   expect((await describeGroup(cluster)).InstanceLifecyclePolicy?.RetentionTriggers?.TerminateHookAbandon).toBe(
     'retain',

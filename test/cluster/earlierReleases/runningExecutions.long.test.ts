@@ -1,4 +1,4 @@
-/** Executions that release 1.2 has begun keep their definitions after a deployment, and call the new functions. */
+/** Executions that the previous release has begun keep their definitions after a deployment, and call the new functions. */
 
 import { expect, test } from '@jest/globals';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';
@@ -8,17 +8,17 @@ import { createdCluster, prepareTestCluster, succeeds, type TestCluster } from '
 import { redrive, runRotation, startUpgrade } from '../support/executions.ts';
 import { groupOf } from '../support/group.ts';
 import { beforeState, brokenTask } from '../support/lambdas.ts';
-import { assemblyOf, lastWithStoredAdvice } from '../support/olderSources.ts';
+import { assemblyOf, lastOfOneFour } from '../support/olderSources.ts';
 import { lockOf } from '../support/record.ts';
 import { expectUpgraded, findRunning } from '../support/upgrade.ts';
 
 const options = { members: 3, etcd: '3.5.31', tls: true };
 const to = '3.5.36';
 
-/** Returns a cluster of release 1.2, over which these sources are deployed when an execution reaches the state. */
+/** Returns a cluster of release 1.4, over which these sources are deployed when an execution reaches the state. */
 async function createUpdatedAt(state: string): Promise<{ cluster: TestCluster; updated: Promise<void> }> {
   const update = await prepareTestCluster(options);
-  const assembly = assemblyOf(lastWithStoredAdvice, { etcdVersion: options.etcd });
+  const assembly = assemblyOf(lastOfOneFour, { etcdVersion: options.etcd });
   const cluster = await createdCluster({ ...options, assembly });
   onTestFinished(cluster.close);
   return { cluster, updated: beforeState(cluster.localAws, state, () => deployCluster(cluster.localAws, update)) };

@@ -18,6 +18,7 @@ import {
 import { expectPlaced } from '../support/multiregion.ts';
 import { assemblyOf, lastWithTwoRegions } from '../support/olderSources.ts';
 import { changeRegions, spread } from '../support/regionMembers.ts';
+import { awaitUpdatedAgents, updateToOneFour } from '../support/updates.ts';
 
 const etcd = latestPatch('3.5');
 const roundTripMs = 25;
@@ -41,8 +42,8 @@ async function readLasting({ localAws, members }: TestCluster): Promise<readonly
 }
 
 test('2 + 1 members keep their stacks, names and clients, and become 1 + 1 + 1', async () => {
-  const assembly = assemblyOf(lastWithTwoRegions, { etcdVersion: etcd, regions: placeLocally(options.members) });
-  const cluster = await createdCluster({ ...options, assembly });
+  const settings = { etcdVersion: etcd, regions: placeLocally(options.members) };
+  const cluster = await createdCluster({ ...options, assembly: assemblyOf(lastWithTwoRegions, settings) });
   onTestFinished(cluster.close);
   const deploy = async (members: TestClusterOptions['members']) =>
     deployCluster(cluster.localAws, await prepareTestCluster({ ...options, members }));
@@ -54,12 +55,9 @@ test('2 + 1 members keep their stacks, names and clients, and become 1 + 1 + 1',
   });
   const before = await readLasting(cluster);
 
+  await updateToOneFour(cluster, settings);
   await deploy([2, 1]);
-  const settings = createdResources(cluster.localAws.context).find(({ type }) => type === 'Custom::ClusterSettings');
-  const release = String(settings?.properties.AgentSha256).slice(0, 7);
-  await eventually('all agents run the new release', async () =>
-    (await cluster.members()).every(({ status }) => status?.agentVersion.endsWith(release) && status.member !== null),
-  );
+  await awaitUpdatedAgents(cluster);
   expect(await readLasting(cluster)).toEqual(before);
 
   await setRoundTrip(cluster.localAws, roundTripMs, threeTestRegions);

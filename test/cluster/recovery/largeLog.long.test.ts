@@ -13,6 +13,7 @@ import { settled } from '../support/group.ts';
 import { setAsideBy } from '../support/instanceFiles.ts';
 import { limitMemory } from '../support/memoryLimit.ts';
 import { assemblyOf, lastOfFormatFour } from '../support/olderSources.ts';
+import { awaitUpdatedAgents, updateToOneFour } from '../support/updates.ts';
 
 const memoryMiB = 512;
 const etcd = '3.6.17';
@@ -32,10 +33,14 @@ async function createWithLargeLog(): Promise<TestCluster> {
 }
 
 async function deployThisRelease(cluster: TestCluster): Promise<void> {
+  await updateToOneFour(cluster, { tls: false, etcdVersion: etcd, ...settings });
   const unchanged = { ...options, settings: { ...settings, boundLog: false, advertiseNames: false } };
   await deployCluster(cluster.localAws, await prepareTestCluster(unchanged));
   keepEndpoints(cluster);
-  await within(120_000, 'the new agents', async () => (await cluster.members()).every(({ status }) => status?.log));
+  await awaitUpdatedAgents(cluster);
+  await within(120_000, 'the size of the log', async () =>
+    (await cluster.members()).every(({ status }) => status?.log),
+  );
 }
 
 async function expectData(cluster: TestCluster): Promise<void> {

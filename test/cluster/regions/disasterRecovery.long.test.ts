@@ -13,7 +13,7 @@ import { createdCluster, eventually, sdkOptions, statusOf, type TestCluster, tes
 import { type Finished, startCommand } from '../support/commands.ts';
 import { etcdctlAs } from '../support/etcdctl.ts';
 import { pause } from '../support/instanceFaults.ts';
-import { assemblyOf, lastOfFormatFive } from '../support/olderSources.ts';
+import { assemblyOf, lastOfOneFour } from '../support/olderSources.ts';
 import { cutFromAws } from '../support/partitions.ts';
 import {
   bootstrapClone,
@@ -151,7 +151,7 @@ async function switchOff({ localAws, outputs }: TestCluster, region: string): Pr
 
 test.each([
   { which: 'this release', members: 3, copyRegion: third, commit: null },
-  { which: 'the previous release', members: 3, copyRegion: third, commit: lastOfFormatFive },
+  { which: 'the previous release', members: 3, copyRegion: third, commit: lastOfOneFour },
   { which: 'two regions', members: [2, 1], copyRegion: second, commit: null },
 ] as const)(
   'a clone keeps the names of a source of $which',

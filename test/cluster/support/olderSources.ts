@@ -15,9 +15,6 @@ export const lastOfOneFour = 'c501f023';
 /** The last commit with at most two regions. */
 export const lastWithTwoRegions = 'c31fb2ec';
 
-/** The last commit whose new clusters get etcd 3.6.17. */
-export const lastWithOlderPatch = 'ad386ce9';
-
 /** The last commit that stores its advice after an alarm, and cannot roll back from etcd 3.0. */
 export const lastWithStoredAdvice = '79176fcd';
 

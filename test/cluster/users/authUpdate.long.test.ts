@@ -6,7 +6,6 @@ import type { UserChange } from '#model/users/userChanges.ts';
 import { createEtcdAuth } from '../../../agent/clients/etcd/etcdAuth.ts';
 import { callEtcd, type EtcdCredentials } from '../../../agent/clients/etcd/etcdCall.ts';
 import { authenticate } from '../../../agent/clients/etcd/etcdUsers.ts';
-import { createdResources } from '../../../infra/local/aws/cloudformation/resources.ts';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';
 import { agentUser, onPrefix } from '../../agent/duties/users/authModel.ts';
 import { onTestFinished, testIf } from '../../jest/lifecycle.ts';
@@ -16,6 +15,7 @@ import { createdCluster, eventually, prepareTestCluster, sdkOptions } from '../s
 import { keepEndpoints, problemsNow, startCli } from '../support/commands.ts';
 import { assemblyOf, git, lastOfFormatTwo } from '../support/olderSources.ts';
 import { itemOf } from '../support/record.ts';
+import { awaitUpdatedAgents, updateToOneFour } from '../support/updates.ts';
 
 const testInGit = testIf(git('rev-parse', '--verify', '--quiet', lastOfFormatTwo) !== '');
 /** `app1` is this process. */
@@ -42,6 +42,8 @@ async function olderCluster(members: number, settings: object) {
   const cluster = await createdCluster({ ...options, assembly: older(settings) });
   onTestFinished(cluster.close);
   keepEndpoints(cluster);
+  /** Null once the cluster has left the older release. */
+  let olderSettings: object | null = settings;
   const [{ address = '' } = {}] = await cluster.members();
   const etcd = createEtcdAuth({ address, version });
 
@@ -73,21 +75,15 @@ async function olderCluster(members: number, settings: object) {
       return JSON.parse(SecretString).password;
     },
     async deployOlder(given: object): Promise<void> {
+      olderSettings = given;
       await deployCluster(cluster.localAws, { ...(await prepareTestCluster(options)), assembly: older(given) });
     },
     /** Deploys these sources, and waits until all agents run them. */
     async deploy(given: Record<string, unknown>): Promise<void> {
+      if (olderSettings !== null) await updateToOneFour(cluster, { etcdVersion: version, members, ...olderSettings });
+      olderSettings = null;
       await deployCluster(cluster.localAws, await prepareTestCluster({ ...options, settings: given }));
-      const written = createdResources(cluster.localAws.context).find(({ type }) => type === 'Custom::ClusterSettings');
-      const release = String(written?.properties.AgentSha256).slice(0, 7);
-      await eventually(
-        'all agents run the new release',
-        async () =>
-          (await cluster.members()).every(
-            ({ status }) => status?.agentVersion.endsWith(release) && status.member !== null,
-          ),
-        120_000,
-      );
+      await awaitUpdatedAgents(cluster);
     },
   };
 }

@@ -7,7 +7,6 @@ import { findInstance, terminateWithoutShutdown } from '../../../tasks/aws/insta
 import { placedInstances } from '../../../tasks/aws/instanceTypes.ts';
 import { deleteRoute } from '../../../tasks/aws/networks.ts';
 import { runDocument } from '../../../tasks/aws/runCommand.ts';
-import { listPortsOfRules } from '../../../tasks/aws/securityGroups.ts';
 import { requireSilentRegion, whyOldClusterMayContinue } from '../../../tasks/recovery/cluster/unfencedRegions.ts';
 import { regionInput } from '../../../tasks/regions/decide/regionRequest.ts';
 import type { MemberReport } from '../../../tasks/shared/decide/memberReports.ts';
@@ -44,7 +43,6 @@ test.each<[string, () => Promise<unknown>]>([
   ['TerminateInstances', () => terminateWithoutShutdown(third, 'i-3')],
   ['DescribeImages', () => describeImages(third, ['ami-1'])],
   ['DescribeInstances', () => placedInstances(third, 'etcd')],
-  ['DescribeSecurityGroupRules', () => listPortsOfRules(third, 'sg-1', 'members')],
   ['DeleteRoute', () => deleteRoute(third, 'rtb-1', '10.0.0.0/24')],
 ])('a failure of %s names the silent region', async (operation, call) => {
   answer({ [operation]: awsError('TimeoutError') });

@@ -7,8 +7,7 @@ useScriptedAws();
 
 type Properties = Readonly<Record<string, string>>;
 
-const ofEarlierRelease = { KeepsCapacity: 'true', Members: '3', Regions: home };
-const one = (members: number) => ({ ...ofEarlierRelease, RestoresCapacity: 'true', Members: String(members) });
+const one = (members: number) => ({ Members: String(members), Regions: home });
 const two = (atHome: number, away: number) => ({
   ...one(atHome),
   Regions: `${home},${second}`,
@@ -41,7 +40,6 @@ test.each([
   ['a new region while an operation runs', running('MigrateToTls'), one(3), two(3, 0), /region/],
   ['a new region with members after a halt', upgrade, one(3), two(3, 2), /from 0 to 2/],
   ['the removal of the region of a halted migration', migration, two(3, 0), one(3), /region/],
-  ['a new release with migrated members', migrated, { ...ofEarlierRelease, Members: '2' }, one(3), /from 3 to 2/],
 ])('it refuses %s', async (_what, items, old, wanted, reason) => {
   expect(await listRefusals(items, old, wanted)).toEqual([expect.stringMatching(reason)]);
 });
@@ -53,7 +51,6 @@ test.each([
   ['the members that the group has', upgrade, two(2, 1), two(3, 0)],
   ['the members that a migration will leave', migration, two(3, 0), two(4, 1)],
   ['an empty region after a halt', upgrade, one(3), two(3, 0)],
-  ['a new release with other members, if its rollback is right', migrated, ofEarlierRelease, one(5)],
 ])('it allows %s', async (_what, items, old, wanted) => {
   expect(await listRefusals(items, old, wanted)).toEqual([]);
 });

@@ -165,20 +165,20 @@ test('an instance in a subnet that the settings no longer contain is reported', 
   table.delete('i-9');
 });
 
-test('the home region of 1.0 refuses another block for the running instances of the second region', async () => {
+test('the home region refuses another block for the running instances of the second region', async () => {
   const { context, services } = await aws.localAws.region(central);
   const placed = { instanceId: 'i-8', state: 'running', instanceType: 'm5.large', vpcId: 'vpc-8', subnetId: 'a' };
   const rest = { launchedAt: '2026-01-01T00:00:00Z', securityGroupIds: [] };
   const table = documents<object>(context.database, 'ec2_instances');
   const runFor = (name: string) => table.put('i-8', { ...placed, ...rest, tags: { 'etcd-appliance:cluster': name } });
   services.vpcs.vpcs.put('vpc-8', { vpcId: 'vpc-8', cidr: '10.8.0.0/16', tags: {} });
-  const withBlock = (Cidr?: string) => ({ ...properties, Other: JSON.stringify({ Region: central, VpcId: '', Cidr }) });
+  const withBlock = (Cidr: string) => ({ ...properties, Other: JSON.stringify({ Region: central, VpcId: '', Cidr }) });
   const update = (block: string) =>
     sendEvent({
       RequestType: 'Update',
       PhysicalResourceId: chosen,
       ResourceProperties: withBlock(block),
-      OldResourceProperties: withBlock(),
+      OldResourceProperties: withBlock('10.8.0.0/16'),
     });
   runFor('etcd');
   expect((await update('10.7.0.0/16'))?.Reason).toMatch(/eu-central-1: .*cidr from 10.8.0.0/);

@@ -214,10 +214,10 @@ describe('all refusals come together', () => {
 
   test('for an update, which does not try the size of a function', async () => {
     const backup = { last: { at: '2026-12-17T10:00:00Z', bytes: 1e9, databaseBytes: 4e9 } };
-    answer({ ...update, ...quota(1, vCpus), ...recordWith({ backup }), DescribeAutoScalingGroups: groupWith(0) });
+    answer({ ...update, ...quota(1, vCpus), ...recordWith({ backup }) });
     const OldResourceProperties = { ...properties, DataVolumeGiB: '30' };
     const event = eventOf('Update', { ...properties, ...size, DataVolumeGiB: '6' }, { OldResourceProperties });
-    await expect(handler(event)).rejects.toThrow(/vCPUs.*from 6 to \d+.*would set it to 3/);
+    await expect(handler(event)).rejects.toThrow(/vCPUs.*from 6 to \d+/);
     expect(changes()).toEqual([]);
   });
 
@@ -227,19 +227,78 @@ describe('all refusals come together', () => {
   });
 });
 
-const withoutRollback = { DescribeStacks: { Stacks: [{ StackStatus: 'UPDATE_IN_PROGRESS', DisableRollback: true }] } };
+describe('the first deployment of this release', () => {
+  const ofOneThree = { ...properties, RestoresCapacity: 'true' };
+  const wanted = { ...ofOneThree, UpdatesFrom: '1.4', QueryDocument: 'query' };
+  const deployOver = (OldResourceProperties: Record<string, string>) =>
+    handler(eventOf('Update', wanted, { OldResourceProperties, PhysicalResourceId: 'm7i.large a b' })).then(
+      () => 'accepted',
+      String,
+    );
+  const inService = (InstanceId: string) => ({ InstanceId, LifecycleState: 'InService' });
+  const sent = { Command: { CommandId: 'command' } };
 
-test.each<[string, number, object, Script, string]>([
-  ['of 1.0 is refused at capacity 0', 0, {}, {}, 'would set it to 3'],
-  ['of 1.0 is refused during a rotation', 4, {}, {}, 'would set it to 3'],
-  ['of 1.0 is accepted at its own capacity', 3, {}, {}, 'members before: 3'],
-  ['of 1.0 is accepted with other members', 3, { Members: '2' }, {}, 'members before: 2'],
-  ['of 1.0 is accepted without a rollback', 0, {}, withoutRollback, 'members before: 3'],
-  ['of a later release is accepted at capacity 0', 0, { KeepsCapacity: 'true' }, {}, 'members before: none'],
-])('an update of a stack %s', async (_what, live, old, script, outcome) => {
-  answer({ ...update, DescribeAutoScalingGroups: groupWith(live), ...script });
-  const updated = handler(eventOf('Update', properties, { OldResourceProperties: { ...properties, ...old } }));
-  expect(await updated.then(({ data }) => `members before: ${data?.MembersBefore}`, String)).toContain(outcome);
+  /** The agent of i-1 has this release, and that of i-2 has 1.4. */
+  const agentsWith = (version: string): Script => ({
+    ...update,
+    DescribeAutoScalingGroups: groupWith(2, inService('i-1'), inService('i-2')),
+    SendCommand: sent,
+    GetCommandInvocation({ InstanceId = '' }) {
+      const result = { agentVersion: InstanceId === 'i-1' ? version : '1.4.0+abcdef0' };
+      const reply = { accepted: true, entry: { outcome: { status: 'succeeded', result } } };
+      return { Status: 'Success', StandardOutputContent: JSON.stringify(reply) };
+    },
+  });
+  const ofOldAgent = /older: the agent 1\.3\.0\+0123456 of i-1\. .*deploy all stacks with release 1\.4/;
+  const denied = awsError('AccessDeniedException');
+
+  test.each<[string, string, Script, RegExp]>([
+    ['is accepted by agents of 1.4', '1.4.0+0123456', {}, /^accepted/],
+    ['is accepted by later agents', '1.10.0+0123456', {}, /^accepted/],
+    ['is refused for one older agent', '1.3.0+0123456', {}, ofOldAgent],
+    ['waits for its permission to ask', '1.3.0+0123456', { SendCommand: [...Array(6).fill(denied), sent] }, ofOldAgent],
+    ['does not wait for an instance that stays denied', '1.3.0', { SendCommand: denied }, /^accepted/],
+    ['does not wait for an unknown instance', '1.3.0', { SendCommand: awsError('InvalidInstanceId') }, /^accepted/],
+    ['does not wait for a silent agent', '1.3.0', { GetCommandInvocation: { Status: 'Pending' } }, /^accepted/],
+    ['passes in a rollback', '1.3.0', inStatus('UPDATE_ROLLBACK_IN_PROGRESS'), /^accepted/],
+  ])('%s', async (_what, version, script, outcome) => {
+    answer({ ...agentsWith(version), ...script });
+    expect(await deployOver(ofOneThree)).toMatch(outcome);
+  });
+
+  test('asks the agents of a far region too, unless that does not answer', async () => {
+    stubVariable('REGIONS', `${home},${second}`);
+    const answerWith = (far: object) =>
+      answer({
+        ...agentsWith('1.3.0+0123456'),
+        DescribeAutoScalingGroups: (_input: object, region: string) => (region === second ? far : groupWith(0)),
+      });
+    answerWith(groupWith(1, inService('i-1')));
+    expect(await deployOver(ofOneThree)).toMatch(ofOldAgent);
+    answerWith(awsError('TimeoutError'));
+    expect(await deployOver(ofOneThree)).toBe('accepted');
+  });
+
+  test('is refused over a stack before 1.3, except in a rollback', async () => {
+    answer(agentsWith('1.4.0'));
+    expect(await deployOver(properties)).toMatch(/older: the stack in eu-west-1\. .*release 1\.4/);
+    answer(inStatus('UPDATE_ROLLBACK_IN_PROGRESS'));
+    expect(await deployOver(properties)).toBe('accepted');
+  });
+
+  test('is the only one that asks the agents', async () => {
+    answer(agentsWith('1.3.0'));
+    expect([await deployOver(wanted), changes()]).toEqual(['accepted', []]);
+  });
+});
+
+test.each([
+  ['3', 'none'],
+  ['2', '0'],
+])('an update from %s members to 3 at capacity 0 notes %s for its rollback', async (Members, noted) => {
+  answer({ ...update, DescribeAutoScalingGroups: groupWith(0) });
+  const { data } = await handler(eventOf('Update', properties, { OldResourceProperties: { ...properties, Members } }));
+  expect(data?.MembersBefore).toBe(noted);
 });
 
 test('a rollback is not refused, keeps the zones and drops the type of the failed update', async () => {

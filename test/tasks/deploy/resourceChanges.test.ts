@@ -15,6 +15,7 @@ import {
   awsError,
   changes,
   eventOf,
+  groupWith,
   home,
   inputsOf,
   recordWith,
@@ -115,8 +116,22 @@ const agent = { SourceBucket: 'assets', SourceKey: 'a b.cjs', ...target, Authori
 test('a creation only copies the agent', async () => {
   expect(await publishAgent(eventOf('Create', agent))).toEqual({ physicalId: 's3://bucket/agent/1' });
   expect(changes()).toEqual([['CopyObject', home, { CopySource: 'assets/a%20b.cjs', ...target }]]);
-  expect(inputsOf('GetItem')).toEqual([]);
 });
+
+test.each([
+  ['a deleted cluster', 'Create', { AutoScalingGroups: [] }, true],
+  ['a cluster that is switched off', 'Update', groupWith(0), true],
+  ['a running cluster', 'Update', groupWith(1, { InstanceId: 'i-1' }), false],
+  ['an unknown group', 'Update', awsError('InternalFailure'), false],
+] as const)(
+  'whether %s loses the fallback of new instances',
+  async (_what, type, DescribeAutoScalingGroups, isLost) => {
+    const release = { token: 2, sha256: 'old' };
+    answer({ DescribeAutoScalingGroups, ...recordWith({ agentRelease: { ...release, working: 'old' } }) });
+    await publishAgent(eventOf(type, agent));
+    expect(written()).toEqual(isLost ? [{ cluster: 'etcd', item: 'agentRelease', ...release }] : []);
+  },
+);
 
 test('a deletion leaves a free lock as it is, and keeps the keys of both authorities', async () => {
   const certificates = { certificates: [{ keyArn: 'k1' }, { keyArn: 'k2' }] };

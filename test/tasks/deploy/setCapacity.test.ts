@@ -21,15 +21,12 @@ const sizes = (MinSize: number, MaxSize: number, DesiredCapacity?: number) => [
   { AutoScalingGroupName: 'members', MinSize, MaxSize, DesiredCapacity },
 ];
 const updateFrom = (Members: string) => eventOf('Update', properties, { OldResourceProperties: { Members } });
-const createAfter = (MembersBefore: string) => eventOf('Create', { ...properties, MembersBefore });
 
 test.each([
   ['a cluster that is switched off', 0, updateFrom('3'), sizes(0, 4)],
   ['a running rotation', 4, updateFrom('3'), sizes(3, 4)],
   ['a group that an operator has enlarged', 6, updateFrom('3'), sizes(3, 7)],
   ['other members', 5, updateFrom('5'), sizes(3, 4, 3)],
-  ['a stack of 1.0 during a rotation', 4, createAfter('3'), sizes(3, 4)],
-  ['a stack of 1.0 with other members', 5, createAfter('5'), sizes(3, 4, 3)],
 ])('the sizes for %s', async (_what, live, event, expected) => {
   answer({ DescribeAutoScalingGroups: groupWith(live) });
   await handler(event);
@@ -45,7 +42,7 @@ test.each([
   ['no migration', { Members: '4', MembersBefore: '4' }, 4, {}, sizes(3, 5, 4)],
   ['only its own change after a migration', { Members: '7', MembersBefore: '5' }, 7, {}, sizes(3, 6, 5)],
   ['the start of a cluster that was off', { Members: '5', MembersBefore: '0' }, 5, {}, sizes(0, 4, 0)],
-  ['the change of an earlier release', { Members: '5', MembersBefore: 'none' }, 5, {}, sizes(3, 4, 3)],
+  ['a change that the preflight has not noted', { Members: '5', MembersBefore: 'none' }, 5, {}, sizes(3, 4, 3)],
   ['no later change', { Members: '5', MembersBefore: '3' }, 2, {}, sizes(2, 4)],
   ['nothing under an upgrade', { Members: '5', MembersBefore: '3' }, 5, lockOf('RollingUpgrade'), sizes(3, 6)],
   ['nothing under a rotation', { Members: '1', MembersBefore: '3' }, 2, rotationOf(1), sizes(1, 4)],
@@ -98,6 +95,6 @@ test.each([
   ['fails at once for a quota', [2, 3], [failed('vCPU limit of 5')], '2 of 3 instances: vCPU limit of 5'],
 ])('a new stack %s', async (_what, counts, Activities, outcome) => {
   answer({ DescribeAutoScalingGroups: counts.map(serving), DescribeScalingActivities: { Activities } });
-  expect(await handler(createAfter('none')).then(() => 'created', String)).toContain(outcome);
+  expect(await handler(eventOf('Create', properties)).then(() => 'created', String)).toContain(outcome);
   expect(inputsOf('UpdateAutoScalingGroup')).toEqual(sizes(3, 4, 3));
 });

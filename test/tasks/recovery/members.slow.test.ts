@@ -234,7 +234,11 @@ test.each<[string, object, boolean, boolean, unknown[]]>([
 ])('the recovery %s', async (_what, dormant, serves, isUnusable, expected) => {
   const before = { ...recovering, chosenAt: at(1), notLoaded: ['archive'] };
   await record({ lock, recovering: before, dormant: { ...chosen, ...dormant } });
-  expect(await checkRecovered({ ...held, report: partly({}) })).toEqual({ serves, isUnusable, ...(serves && { report: {} }) });
+  expect(await checkRecovered({ ...held, report: partly({}) })).toEqual({
+    serves,
+    isUnusable,
+    ...(serves && { report: {} }),
+  });
   const after = await item('recovering');
   expect([after?.endedAt, after?.chosenAt, after?.notLoaded]).toEqual(expected);
 });
@@ -252,7 +256,9 @@ test.each([
   await record({ lock, recovering, dormant: { ...chosen, resumedAt: at(2), ...start } });
   expect(await checkRecovered({ ...held, report: partly({}) })).toMatchObject({ serves: false });
   member(one, servingWith('CORRUPT'));
-  await expect(checkRecovered({ ...held, report: partly({}) })).rejects.toMatchObject(fault('MemberNotHealthy', 'refuses all writes'));
+  await expect(checkRecovered({ ...held, report: partly({}) })).rejects.toMatchObject(
+    fault('MemberNotHealthy', 'refuses all writes'),
+  );
   expect((await item('recovering'))?.endedAt).toBeUndefined();
   member(one, servingWith());
   expect(await checkRecovered({ ...held, report })).toEqual({ serves: true, isUnusable: false, report });

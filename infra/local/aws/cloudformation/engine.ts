@@ -44,8 +44,7 @@ export async function deployStack(
   refuseUpdate(context, name);
   if (stackOf(context, name)?.status.startsWith('ROLLBACK_')) await removeStack(context, name, options.providers);
   const isNew = [undefined, 'CREATE_IN_PROGRESS'].includes(stackOf(context, name)?.status);
-  // Folders of earlier releases have stored no description.
-  const formerDescription = stackOf(context, name)?.description ?? stack.template.Description;
+  const formerDescription = stackOf(context, name)?.description;
   // The CDK sets the protection before it executes a change set, also if nothing else changes.
   saveStack(context, name, {
     status: isNew ? 'CREATE_IN_PROGRESS' : 'UPDATE_IN_PROGRESS',

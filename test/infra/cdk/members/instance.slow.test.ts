@@ -5,7 +5,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from '@jest/globals';
 import { unitText } from '../../../../agent/host/etcdUnit.ts';
-import { agentUnit, mountGuard, mountUnit } from '../../../../infra/cdk/members/agentUnit.ts';
+import { agentUnit } from '../../../../infra/cdk/members/agentUnit.ts';
 import { synthesizedAssembly } from '../../../../infra/local/start/assembly.ts';
 import { newFolder } from '../../../folders.ts';
 import { launched, propertiesOf, type Template, templateIn } from '../synthesized.ts';
@@ -72,9 +72,12 @@ describe('user data', () => {
     expect(order[0]).toBeGreaterThan(0);
   });
 
-  test('installs an agent that the launcher starts without the data volume', () => {
+  test.each([
+    ['var-lib-etcd.mount', 'the launchers of existing instances start it without the data volume'],
+    ['listen-client-http-urls', 'the agents of 1.4 take it while etcd has a separate HTTP port'],
+  ])('installs an agent with the text %s, so that %s', (text) => {
     const [bundle = ''] = readdirSync(folder).filter((name) => /^asset\.[0-9a-f]+\.cjs$/.test(name));
-    expect(readFileSync(join(folder, bundle)).includes(mountUnit)).toBe(true);
+    expect(readFileSync(join(folder, bundle)).includes(text)).toBe(true);
   });
 
   test('turns SSH off', () => expect(userData()).toContain('systemctl disable --now sshd.service'));
@@ -139,14 +142,11 @@ const analyzer = spawnSync('systemd-analyze', ['--version']).status === 0;
 (analyzer ? describe : describe.skip)('systemd', () => {
   const scratch = newFolder();
 
-  test.each([...units, ['etcd-agent-mount', mountGuard.text] as const])(
-    'accepts every line of the unit of %s',
-    (name, text) => {
-      const file = join(scratch, `${name}.service`);
-      // A program that also exists on this machine.
-      writeFileSync(file, text.replace(/^ExecStart=\S+/m, 'ExecStart=/bin/true'));
-      const said = spawnSync('systemd-analyze', ['verify', '--man=no', file], { encoding: 'utf8' }).stderr;
-      expect(said.split('\n').filter((line) => line.includes(file))).toEqual([]);
-    },
-  );
+  test.each(units)('accepts every line of the unit of %s', (name, text) => {
+    const file = join(scratch, `${name}.service`);
+    // A program that also exists on this machine.
+    writeFileSync(file, text.replace(/^ExecStart=\S+/m, 'ExecStart=/bin/true'));
+    const said = spawnSync('systemd-analyze', ['verify', '--man=no', file], { encoding: 'utf8' }).stderr;
+    expect(said.split('\n').filter((line) => line.includes(file))).toEqual([]);
+  });
 });

@@ -112,11 +112,6 @@ export async function updateStack(before: Deployed, template: Template, state: C
       ...state.items,
     }),
     DescribeStacks: { Stacks: [{ StackStatus: 'UPDATE_IN_PROGRESS' }] },
-    ListStackResources: {
-      StackResourceSummaries: Object.keys(before.template.Resources).map((LogicalResourceId) => ({
-        LogicalResourceId,
-      })),
-    },
     DescribeInstances: { Reservations: [{ Instances: [instance] }] },
     DescribeAutoScalingGroups: (_input: object, region: string) =>
       groupWith(region === home ? Number(Members) : (state.secondMembers ?? 0)),

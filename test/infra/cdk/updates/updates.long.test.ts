@@ -13,9 +13,7 @@ import { updateBehaviours, type VitalResource } from '../../../../infra/cdk/sett
 import { EtcdCluster } from '../../../../infra/etcdCluster.ts';
 import { readAssembly, type Template } from '../../../../infra/local/aws/cloudformation/assembly.ts';
 import {
-  lastOfFormatFive,
-  lastOfOneZero,
-  lastWithStoredAdvice,
+  lastOfOneFour,
   lastWithTwoRegions,
   sourcesOf,
   synthesizeSources,
@@ -181,15 +179,12 @@ function synthesizeRelease(commit: string, settings: object, stage: string): str
 }
 
 describe.each([
-  ['1.0', lastOfOneZero],
-  ['1.1', lastOfFormatFive],
-  ['1.2', lastWithStoredAdvice],
-  ['1.3', lastWithTwoRegions],
+  ['1.3 while it is switched off', lastWithTwoRegions],
+  ['1.4', lastOfOneFour],
 ])('the update from %s', (_release, commit) => {
-  const { maintenanceWindow: _, ...unusualOfOneZero } = unusual;
   test.each<[string, object, string]>([
     ['the defaults', {}, ''],
-    ['unusual settings', unusualOfOneZero, ''],
+    ['unusual settings', unusual, ''],
     ['an adoption', adopting, ''],
     ['two regions', inTwoRegions, ''],
     ['a load balancer, in a stage', { loadBalancer: true }, 'Production'],
@@ -200,10 +195,8 @@ describe.each([
       refusal: null,
       after: expect.anything(),
     });
-    const losses = listLosses(from, to);
-    // The diff from 1.0 also lists a role, its policy, and the dashboard, whose name is now a reference.
-    const isRecent = [lastWithStoredAdvice, lastWithTwoRegions].includes(commit);
-    expect(isRecent ? losses : losses.filter(({ type }) => type.includes('::EC2::'))).toEqual([]);
+    // Neither holds data. The dashboard's name was a reference to StackDefaults.
+    expect(listLosses(from, to).filter(({ logicalId }) => !/^(StackDefaults|Dashboard)/.test(logicalId))).toEqual([]);
   });
 
   test('refuses another stage, unless that keeps the rules', async () => {

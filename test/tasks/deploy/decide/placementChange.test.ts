@@ -3,14 +3,13 @@ import { placementOf, placementRefusal } from '../../../../tasks/deploy/decide/p
 
 type Properties = Readonly<Record<string, string>>;
 
-/** As release 1.0 wrote them: without the block and the subnets. */
-const released = { Architecture: 'x86_64', VpcId: '', ZoneCount: '3', NatGateways: '3' };
-const instance = { instanceId: 'i-1', architecture: 'x86_64', vpcId: 'vpc-1', cidr: '10.4.0.0/16', subnetId: 'a' };
+const released = { Architecture: 'x86_64', VpcId: '', ZoneCount: '3', NatGateways: '3', Cidr: '10.4.0.0/16' };
+const instance = { instanceId: 'i-1', architecture: 'x86_64', vpcId: 'vpc-1', subnetId: 'a' };
 const inVpc = { VpcId: 'vpc-1' };
 
 function refusal(old: Properties, change: Properties, instances = [instance]) {
   const before = { ...released, ...old };
-  return placementRefusal(placementOf(before), placementOf({ ...before, Cidr: instance.cidr, ...change }), instances);
+  return placementRefusal(placementOf(before), placementOf({ ...before, ...change }), instances);
 }
 
 test.each<[Properties, Properties, RegExp]>([

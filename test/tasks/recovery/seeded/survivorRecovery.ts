@@ -1,5 +1,5 @@
 /** Recovers the newest state beside surviving members, as an operator does who confirms each loss that is named. */
-import { partly } from '../../../partly.ts';
+
 import { hash } from 'node:crypto';
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -17,6 +17,7 @@ import { handler as plan } from '../../../../tasks/recovery/planning/planRecover
 import type { RecoveryPlan, RecoveryReport } from '../../../../tasks/recovery/tasks.ts';
 import { contextWith } from '../../../agent/commands/fakeMember.ts';
 import { newFolder } from '../../../folders.ts';
+import { partly } from '../../../partly.ts';
 import { execution, held, instance, item, lock, member, record } from '../../localCluster.ts';
 import { put } from '../localArchive.ts';
 import { valuePrefix } from './clients.ts';

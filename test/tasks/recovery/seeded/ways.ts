@@ -1,5 +1,5 @@
 /** The ways to restore a state, each through the tasks of its state machine. */
-import { partly } from '../../../partly.ts';
+
 import { rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -24,6 +24,7 @@ import { handler as choose } from '../../../../tasks/recovery/cluster/storeRecov
 import { readKeys } from '../../../../tasks/recovery/keys/keys.ts';
 import { handler as plan } from '../../../../tasks/recovery/planning/planRecovery.ts';
 import { stubVariable } from '../../../environment.ts';
+import { partly } from '../../../partly.ts';
 import { execution, held, item, lock, record } from '../../localCluster.ts';
 import { type Contents, describeKeys } from './clients.ts';
 
