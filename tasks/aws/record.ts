@@ -199,7 +199,7 @@ export async function putCopy(member: string, copy: Fields<CopyRecord>): Promise
 
 /** No agent may run meanwhile. The next one records its release again. */
 export async function forgetWorkingRelease(): Promise<void> {
-  const { working, ...release } = (await read('agentRelease')) ?? {};
+  const { working, ...release } = (await find('agentRelease')) ?? {};
   if (working !== undefined) await put('agentRelease', release as Fields<Items['agentRelease']>);
 }
 

@@ -113,7 +113,8 @@ test.each(['Create', 'Update'] as const)('%s writes the settings, and keeps valu
 const target = { Bucket: 'bucket', Key: 'agent/1' };
 const agent = { SourceBucket: 'assets', SourceKey: 'a b.cjs', ...target, AuthorityKeys: 'k1,k2' };
 
-test('a creation only copies the agent', async () => {
+test('a creation only copies the agent, also before the table exists', async () => {
+  answer({ GetItem: awsError('ResourceNotFoundException') });
   expect(await publishAgent(eventOf('Create', agent))).toEqual({ physicalId: 's3://bucket/agent/1' });
   expect(changes()).toEqual([['CopyObject', home, { CopySource: 'assets/a%20b.cjs', ...target }]]);
 });
