@@ -30,7 +30,7 @@ export interface ComparisonFacts {
   /** Damage to data that it had already read can be as old as this. */
   readonly beganMs: number;
   readonly endedMs: number;
-  readonly lastBackup: Pick<LastBackup, 'member' | 'at' | 'lastRevision'> | undefined;
+  readonly lastBackup: Pick<LastBackup, 'lastRevision'> | undefined;
 }
 
 /** Returns the agreements after a comparison. Nothing changes for a member without a hash. */
@@ -45,7 +45,8 @@ export function updateAgreements(before: Agreements, facts: ComparisonFacts): Ag
     if ((doubtedAtMs[id] ?? 0) < beganMs) delete doubtedAtMs[id];
   }
   let { unmarked } = before;
-  for (const { id, name } of members.filter((member) => isNewlyDoubted(member, before, facts))) {
+  const isNewlyDoubted = (id: string) => listDiffering(verdict).includes(id) && before.doubtedAtMs[id] === undefined;
+  for (const { id, name } of members.filter(({ id }) => isNewlyDoubted(id))) {
     doubtedAtMs[id] = endedMs;
     unmarked = addDoubt(unmarked, { member: name, sinceMs: agreedAtMs[id] ?? 0, untilMs: endedMs });
   }
@@ -64,17 +65,6 @@ function coversBackups({ verdict, lastBackup }: ComparisonFacts): boolean {
   return (
     verdict.verdict === 'majority' && verdict.agreeing.length > 1 && verdict.revision >= (lastBackup?.lastRevision ?? 0)
   );
-}
-
-/** An agent of an earlier release does not know of the doubt, and can have made another backup. */
-function isNewlyDoubted(
-  { id, name }: ComparisonFacts['members'][number],
-  { doubtedAtMs }: Agreements,
-  { verdict, lastBackup }: ComparisonFacts,
-): boolean {
-  if (!listDiffering(verdict).includes(id)) return false;
-  const knownSinceMs = doubtedAtMs[id];
-  return knownSinceMs === undefined || (lastBackup?.member === name && Date.parse(lastBackup.at) > knownSinceMs);
 }
 
 /** Keeps one doubt for each instance, however long the bucket fails. */

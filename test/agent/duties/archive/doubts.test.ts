@@ -135,14 +135,6 @@ test('while the bucket fails, one backup is due, and not another with each attem
   expect(world.requestedAtMs).toBe(1_100);
 });
 
-test('a backup that the member makes in spite of the doubt is marked too', async () => {
-  const { world, compareAt, marks } = createAgent();
-  await compareAt(1_000, oddC);
-  world.last.at = new Date(1_500).toISOString();
-  await compareAt(2_000, oddC);
-  expect(marks().at(-1)).toEqual({ member: 'i-c', sinceMs: 0, untilMs: 2_100 });
-});
-
 test('a member that finds its own difference does not leave before that is noted', async () => {
   const { world, context, marks } = createAgent();
   const readView = withDataComparison(context, async () => partly({ result: oddC }));
