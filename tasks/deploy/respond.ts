@@ -1,7 +1,5 @@
 /** Sends the responses of custom resources to CloudFormation (AWS: custom resource response objects). */
 
-import { request as httpRequest } from 'node:http';
-import { request as httpsRequest } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { measureJsonBytes, shortenText } from '#model/reports/shortTexts.ts';
 import { describeError } from '../../agent/host/errors.ts';
@@ -79,24 +77,13 @@ async function outcomeOf(event: CustomResourceEvent, work: () => Promise<Outcome
   }
 }
 
-function put(url: string, response: object): Promise<void> {
-  const body = JSON.stringify(response);
-  const send = url.startsWith('https:') ? httpsRequest : httpRequest;
-  return new Promise((resolve, reject) => {
+async function put(url: string, response: object): Promise<void> {
+  const { status } = await fetch(url, {
+    method: 'PUT',
     // The URL is signed for an empty content type.
-    const request = send(url, {
-      method: 'PUT',
-      headers: { 'content-type': '', 'content-length': Buffer.byteLength(body) },
-      timeout: 10_000,
-    });
-    request.once('error', reject);
-    request.once('timeout', () => request.destroy(new Error('CloudFormation did not accept the response within 10 s')));
-    request.once('response', (answer) => {
-      answer.resume();
-      const { statusCode = 0 } = answer;
-      if (statusCode >= 500) reject(new Error(`CloudFormation did not accept the response: HTTP ${statusCode}`));
-      else resolve();
-    });
-    request.end(body);
+    headers: { 'content-type': '' },
+    body: JSON.stringify(response),
+    signal: AbortSignal.timeout(10_000),
   });
+  if (status >= 500) throw new Error(`CloudFormation did not accept the response: HTTP ${status}`);
 }

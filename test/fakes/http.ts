@@ -21,7 +21,7 @@ export interface Sent {
 }
 
 /** A list as the body is sent in these chunks. */
-export type Answer = readonly [status: number, body?: string | Buffer | string[], headers?: object] | Error | 'timeout';
+export type Answer = readonly [status: number, body?: string | Buffer | string[], headers?: object] | Error;
 
 export function fakeHttp(answer: (request: Sent) => Answer): void {
   function request(url: string, options: Sent['options']) {
@@ -29,7 +29,6 @@ export function fakeHttp(answer: (request: Sent) => Answer): void {
     const destroy = (error: Error) => outgoing.emit('error', error);
     function end(sent: string | Buffer = '') {
       const given = answer({ url, options, body: String(sent) });
-      if (given === 'timeout') return outgoing.emit('timeout');
       if (given instanceof Error) return destroy(given);
       const [statusCode, body = '', headers = {}] = given;
       const chunks = [body].flat().map((chunk) => Buffer.from(chunk));
@@ -41,7 +40,6 @@ export function fakeHttp(answer: (request: Sent) => Answer): void {
   const connect = connectingTo((origin, path, sent) => {
     const options = { method: 'GRPC', headers: {} };
     const given = answer({ url: `${origin}/v3${path}`, options, body: JSON.stringify(sent) });
-    if (given === 'timeout') return new Error('timeout');
     return given instanceof Error ? given : [given[0], [given[1]].flat().join('')];
   });
   replace(http2, 'connect', connect);

@@ -39,9 +39,7 @@ export function once(found: readonly Found[]): Problem[] {
   // Several agents may report the same text about one member.
   const different = found.filter(({ text }, index) => found.findIndex((one) => one.text === text) === index);
   const faultOf = ({ instanceId, text }: Found) => text.replaceAll(instanceId, '').replaceAll(isoTime, '');
-  // The command runs on Node 20, which has no Map.groupBy.
-  return [...new Set(different.map(faultOf))].map((fault) => {
-    const same = different.filter((one) => faultOf(one) === fault);
+  return [...Map.groupBy(different, faultOf).values()].map((same) => {
     const [{ instanceId, text, heading }] = same.toSorted((a, b) => timesIn(a).localeCompare(timesIn(b))) as [Found];
     const instances = same.map((one) => one.instanceId).join(', ');
     return { text: text.replaceAll(instanceId, instances), heading };

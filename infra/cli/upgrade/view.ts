@@ -139,5 +139,3 @@ function resultOf({ outcome, plan, hops, tookMs }: Report): string {
   const before = plan.from === plan.to ? '' : ` from etcd ${plan.from}`;
   return `${verb}: cluster ${plan.cluster}${before} to ${plan.to}, in ${durationText(tookMs)}.`;
 }
-
-export { isIdle };

@@ -1,11 +1,12 @@
 /** The plan of a dry run, in the words of the command of its state machine. Pure. */
+import { isIdle } from '../../../tasks/upgrade/decide/direction.ts';
 import type { UpgradePlan } from '../../../tasks/upgrade/tasks.ts';
 import { planInCommandWords, type Typed } from '../../cli/operations/advice.ts';
 import { type Input, type OperationName, operations } from '../../cli/operations/table.ts';
 import { findView } from '../../cli/operations/views/index.ts';
 import { commandLine } from '../../cli/shared/options.ts';
 import { shellWords } from '../../cli/shared/text.ts';
-import { idleOutcome, isIdle, upgradePlan } from '../../cli/upgrade/view.ts';
+import { idleOutcome, upgradePlan } from '../../cli/upgrade/view.ts';
 import type { PlanView } from './views.ts';
 
 const typed: Typed = (command, ...options) => `${commandLine(command)} ${shellWords(options)}`.trimEnd();

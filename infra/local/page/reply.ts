@@ -1,5 +1,7 @@
 /** Sends all responses of the page. They are never cached or framed, and load nothing from other origins. */
+
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { classifyFailedCall } from '#model/reports/failedCalls.ts';
 import type { RefusalView } from './views.ts';
 
 /** A request that was rejected; `field` is the part at fault. */
@@ -88,16 +90,10 @@ function translated(error: unknown): { status: number; field: string | null; mes
       message: `Step Functions returned ${name}; see aws.log in the data folder`,
     };
   }
-  if (isUnanswered(error)) {
+  if (classifyFailedCall(error) === 'unreachable') {
     return { status: 502, field: null, message: 'the local AWS does not answer; it may still be starting' };
   }
   return { status: 500, field: null, message: 'internal error; see aws.log in the data folder' };
-}
-
-/** Returns true for connection errors of Node, which have a code, and timeouts of the SDK, which have a name. */
-function isUnanswered(error: unknown): boolean {
-  if (!(error instanceof Error)) return false;
-  return error.name === 'TimeoutError' || /^E[A-Z]+$/.test(String((error as NodeJS.ErrnoException).code ?? ''));
 }
 
 /** Reads a JSON object. Throws Refused if the body is too long or not a JSON object. */

@@ -56,10 +56,8 @@ export function searchRegions(
 
 /** Orders instances so that zones alternate. The result does not depend on the order of the input. */
 function alternateZones(instances: readonly GroupInstance[]): GroupInstance[] {
-  const zones = new Map<string, GroupInstance[]>();
-  for (const instance of [...instances].sort((a, b) => (a.instanceId < b.instanceId ? -1 : 1))) {
-    zones.set(instance.zone, [...(zones.get(instance.zone) ?? []), instance]);
-  }
+  const sorted = instances.toSorted((a, b) => (a.instanceId < b.instanceId ? -1 : 1));
+  const zones = Map.groupBy(sorted, ({ zone }) => zone);
   const queues = [...zones.entries()].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, queue]) => queue);
   const longest = Math.max(0, ...queues.map(({ length }) => length));
   return Array.from({ length: longest }, (_, row) => queues.flatMap((queue) => queue[row] ?? [])).flat();

@@ -2,6 +2,7 @@ import type { LeaseChoice } from '#model/data/leases.ts';
 import { type DataSize, whyVolumeIsTooSmall } from '#model/data/volumeSpace.ts';
 import { type DormantRecord, isDormant, type StoredData } from '#model/record/dormant.ts';
 import type { Damage } from '#model/record/recoveryRecord.ts';
+import { classifyFailedCall } from '#model/reports/failedCalls.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { clonesPrefix, getSourceName, isRejectedClone } from '#model/rules/recovery.ts';
 import { describeError } from '../../../agent/host/errors.ts';
@@ -199,7 +200,7 @@ async function prepareFromArchive(
   const state = await findTrustedState(to, { bucket, damaged }).catch((error: Error) => {
     if (error instanceof Fault) throw error;
     const help =
-      error.name === 'AccessDenied'
+      classifyFailedCall(error) === 'denied'
         ? '. If another account owns the bucket, add this account to the setting archiveReaders there'
         : '';
     throw new Fault('PreflightFailed', `${source} cannot be read: ${describeError(error)}${help}`);
