@@ -25,24 +25,40 @@ const heading = 'region-not-answering';
 const subjects = { EC2: 'instances', 'Systems Manager': 'agents' } as const;
 
 export function findRegionProblems(facts: StatusFacts): readonly Problem[] {
-  const { silent, silence } = facts;
-  const ofSilent = silent.map(({ region, reason, isRefused, service }) =>
-    isRefused
-      ? [`the Auto Scaling group in ${region} cannot be read: ${reason}`]
-      : [
-          `${region} does not answer for its ${service ? subjects[service] : 'Auto Scaling group'}: ${reason}`,
-          ...(silence?.regions[0] === region
-            ? [describeSilence(facts, silence.regions), ...adviseOnWays(facts, listWaysOfSilence(facts, silence))]
-            : describeSilentHome(facts, region)),
-        ],
-  );
-  const ofGivenUp = listIncomplete(facts).map((one) => [
-    one.members.length > 0
-      ? `${one.region} was given up, but still has members: ${one.members.join(', ')}`
-      : `${one.region} was given up, and its members are not replaced yet`,
-    formatWays([buildCompletion(one)]),
-  ]);
-  return [...ofSilent, ...ofGivenUp].map((sentences) => ({ text: sentences.join('. '), heading }));
+  return describeRegionProblems(facts).map(({ problem }) => problem);
+}
+
+/** `shortText` lacks the ways out, for a reader who gets them as a list. */
+export function describeRegionProblems(facts: StatusFacts): readonly { problem: Problem; shortText: string }[] {
+  const ofGivenUp = listIncomplete(facts).map((one) => ({
+    sentences: [
+      one.members.length > 0
+        ? `${one.region} was given up, but still has members: ${one.members.join(', ')}`
+        : `${one.region} was given up, and its members are not replaced yet`,
+    ],
+    ways: [buildCompletion(one)],
+  }));
+  return [...facts.silent.map((one) => describeSilentRegion(facts, one)), ...ofGivenUp].map(({ sentences, ways }) => ({
+    problem: { text: [...sentences, ...(ways.length > 0 ? [formatWays(ways)] : [])].join('. '), heading },
+    shortText: sentences.join('. '),
+  }));
+}
+
+function describeSilentRegion(
+  facts: StatusFacts,
+  { region, reason, isRefused, service }: StatusFacts['silent'][number],
+): { readonly sentences: readonly string[]; readonly ways: readonly WayOut[] } {
+  const { silence, lock, holderEnded } = facts;
+  if (isRefused) return { sentences: [`the Auto Scaling group in ${region} cannot be read: ${reason}`], ways: [] };
+  const finding = `${region} does not answer for its ${service ? subjects[service] : 'Auto Scaling group'}: ${reason}`;
+  if (silence?.regions[0] !== region) return { sentences: [finding, ...describeSilentHome(facts, region)], ways: [] };
+  const sentences = [finding, describeSilence(facts, silence.regions)];
+  const ways = listWaysOfSilence(facts, silence);
+  if (lock?.holder === undefined) return { sentences, ways };
+  // The problem of a halt has its own ways out.
+  const ending = holderEnded ? `end the halted ${lock.purpose}` : `stop the execution ${lock.holder}`;
+  const advice = ways.length > 1 ? [`To give it up, first ${ending}`] : [];
+  return { sentences: [...sentences, 'Wait for the region', ...advice], ways: [] };
 }
 
 /** Returns nothing for any other region, and for a cluster in one region. */
@@ -54,13 +70,6 @@ function describeSilentHome(facts: StatusFacts, region: string): readonly string
       ? `The cluster serves, and tolerates ${countText(countMargin(), 'further failure')}`
       : 'No member that answers reports a quorum';
   return [state, 'Wait for the region: the home region cannot be given up'];
-}
-
-/** The problem of a halt has its own ways out. */
-function adviseOnWays({ lock, holderEnded }: StatusFacts, ways: readonly WayOut[]): readonly string[] {
-  if (lock?.holder === undefined) return [formatWays(ways)];
-  const ending = holderEnded ? `end the halted ${lock.purpose}` : `stop the execution ${lock.holder}`;
-  return ['Wait for the region', ...(ways.some(({ isFinal }) => isFinal) ? [`To give it up, first ${ending}`] : [])];
 }
 
 /** Returns the ways that complete what an operator has begun by giving up a region. */

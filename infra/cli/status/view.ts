@@ -12,6 +12,7 @@ import { table } from '../shared/text.ts';
 import { describeAlarmsOn } from './alarms.ts';
 import type { InstanceFacts, StatusFacts } from './facts.ts';
 import { describeHalt } from './halt.ts';
+import { describeRegionProblems } from './lostRegions.ts';
 import { memberTable } from './memberTable.ts';
 import { describeRegion, type RegionStatus } from './region.ts';
 import { describeService } from './service.ts';
@@ -106,8 +107,9 @@ function findingLines(facts: StatusFacts, problems: readonly Problem[], typed: T
   const section = (heading: string, lines: readonly string[]) =>
     lines.length === 0 ? [] : [paint('bold', heading), ...lines];
   const runbook = (heading: string): string => `${commandLine('runbook')} ${heading}`;
-  const halt = facts.holderEnded ? describeHalt(facts) : null;
-  const withoutWays = (text: string): string => (text === halt?.problem.text ? halt.shortText : text);
+  const withWays = [...(facts.holderEnded ? [describeHalt(facts)] : []), ...describeRegionProblems(facts)];
+  const withoutWays = (text: string): string =>
+    withWays.find(({ problem }) => problem.text === text)?.shortText ?? text;
   return paragraphs(
     section(
       'Warnings',

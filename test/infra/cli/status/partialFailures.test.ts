@@ -6,6 +6,7 @@ import { findWaysOut } from '../../../../infra/cli/status/halt.ts';
 import { problemsOf } from '../../../../infra/cli/status/problems.ts';
 import { describeService } from '../../../../infra/cli/status/service.ts';
 import { judgeSurvival } from '../../../../infra/cli/status/survival.ts';
+import { statusOutcome } from '../../../../infra/cli/status/view.ts';
 import { findGivingUpProblems } from '../../../../tasks/regions/decide/givingUp.ts';
 import { findSilence } from '../../../../tasks/shared/decide/silence.ts';
 import { partly } from '../../../partly.ts';
@@ -111,6 +112,12 @@ describe('for a region that does not answer', () => {
       { kind: 'wait' },
       { input: { leaveRegion: second, giveUp: true, homeMembers: 3, dryRun: true }, isFinal: true },
     ]);
+  });
+
+  test('a terminal has the command once', () => {
+    const facts = silence(inRegions([2, 1]), second);
+    const { details = [] } = statusOutcome(facts, problemsOf(facts), (...words) => words.join(' '));
+    expect(details.filter((line) => line.includes('--give-up'))).toEqual([expect.stringMatching(/--dry-run$/)]);
   });
 
   const leaderless = withoutLeader(inRegions([2, 1]));
