@@ -4,6 +4,7 @@ import { isStopped, listCurrentMembers } from '../../../tasks/shared/decide/clus
 import type { InstanceFacts, StatusFacts } from '../../cli/status/facts.ts';
 import { isOutsideGroup, warnOfHosts } from '../../cli/status/hosts.ts';
 import { listAbsent, listLost } from '../../cli/status/lostUnderLock.ts';
+import { isOutsideStep } from '../../cli/status/operationWait.ts';
 import type { MemberView, UpkeepView } from './views.ts';
 
 type Changes = Pick<UpkeepView, 'surplus' | 'joining' | 'leaving' | 'loss'>;
@@ -33,6 +34,12 @@ export function findChanges(facts: StatusFacts, existing: readonly string[]): Ch
     ...(leaving.length > 0 && { leaving }),
     ...(lost.length > 0 && { loss: { lost, successors } }),
   };
+}
+
+/** The step of a stopped execution completes its drain, and then leaves its member untouched. */
+export function restartsAfterDrain({ lock, holderEnded }: StatusFacts, drained: string): boolean {
+  if (lock?.holder === undefined) return true;
+  return holderEnded ? drained !== lock.step?.instanceId : !isOutsideStep(lock, drained);
 }
 
 function canServe(instance: InstanceFacts): boolean {

@@ -28,11 +28,11 @@ import { defaultDataFolder, locationArguments } from '../../cli/shared/clusterLo
 import { useLocalAws } from '../../cli/shared/outputs.ts';
 import { shellWords } from '../../cli/shared/text.ts';
 import type { StatusFacts } from '../../cli/status/facts.ts';
-import { getDrainedInstance, isOutsideStep } from '../../cli/status/operationWait.ts';
+import { getDrainedInstance } from '../../cli/status/operationWait.ts';
 import { readStatus } from '../../cli/status/read.ts';
 import { obtainableVersions } from '../etcd/obtainable.ts';
 import type { AwsLinks } from '../links/index.ts';
-import { findChanges, withRemarks } from './hosts.ts';
+import { findChanges, restartsAfterDrain, withRemarks } from './hosts.ts';
 import { type InstanceFacts, memberView } from './members.ts';
 import { Refused } from './reply.ts';
 import type { Change, PageSource, StatesCalls } from './source.ts';
@@ -214,14 +214,10 @@ function fetchText(url: string, deadlineMs: number): Promise<string> {
 }
 
 /** Returns nothing if DynamoDB does not answer. */
-async function readDrainAndTiming({ lock, holderEnded }: StatusFacts): Promise<Pick<UpkeepView, 'drained' | 'timing'>> {
+async function readDrainAndTiming(facts: StatusFacts): Promise<Pick<UpkeepView, 'drained' | 'timing'>> {
   const [turn, timing] = await Promise.all([readMembershipTurn(), readTiming()]).catch(() => []);
   const drained = getDrainedInstance(turn, Date.now());
-  // The step of a stopped execution completes its drain, and then leaves its member untouched.
-  const isStale =
-    lock?.holder !== undefined &&
-    (holderEnded ? drained === lock.step?.instanceId : isOutsideStep(lock, drained ?? ''));
-  const restarts = drained !== undefined && !isStale;
+  const restarts = drained !== undefined && restartsAfterDrain(facts, drained);
   return {
     ...(restarts && { drained }),
     ...(timing && { timing: { roundTripMs: timing.roundTripMs, electionTimeoutMs: timing.electionTimeoutMs } }),

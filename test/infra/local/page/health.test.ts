@@ -7,6 +7,7 @@ import { verdictOf } from '../../../../infra/cli/status/summary.ts';
 import { sayWhatToDo } from '../../../../infra/local/page/browser/answers.ts';
 import { sayWhichMember } from '../../../../infra/local/page/browser/changedMember.ts';
 import { clusterHealth, withClientCuts } from '../../../../infra/local/page/health.ts';
+import { restartsAfterDrain } from '../../../../infra/local/page/hosts.ts';
 import { upkeepWithoutStatus } from '../../../../infra/local/page/upkeep.ts';
 import { partly } from '../../../partly.ts';
 import { agent, healthy, instance } from '../../cli/status/healthy.ts';
@@ -88,6 +89,12 @@ test.each([
   const instances = [instance(1), instance(2), instance(4, { agent: agent(4, waiting) })];
   const answer = sayWhichMember(showOnPage({ ...withGroup({ instances }), ...operation }), []);
   expect(answer).toMatchObject({ word: 'i-00000004', text: expect.stringContaining('i-00000003 was lost') });
+});
+
+test('the drained member of a step restarts only if its execution still runs', () => {
+  const restarts = (holderEnded: boolean) =>
+    restartsAfterDrain({ ...healthy, lock: upgrading, holderEnded }, 'i-00000003');
+  expect([restarts(false), restarts(true)]).toEqual([true, false]);
 });
 
 test.each<[string, Partial<StatusFacts>, Change, string]>([
