@@ -1,6 +1,7 @@
 /** The steps of an upgrade: one for each member in the current hop, and one for each other hop. Pure. */
 
 import type { HistoryEvent } from '@aws-sdk/client-sfn';
+import type { NextMember } from '../../../tasks/shared/tasks.ts';
 import type { Hop } from '../../../tasks/upgrade/tasks.ts';
 import { anyMemberUpgrade } from '../../../workflows/states/stateNames.ts';
 import { durationText } from '../../cli/shared/text.ts';
@@ -13,22 +14,26 @@ import type { StateStatus, StepView } from './views.ts';
  * @param status of the execution, and so of the step that has not ended
  */
 export function listUpgradeSteps(events: readonly HistoryEvent[], status: StateStatus): readonly StepView[] {
-  const progress = events.flatMap((event) => stepOf(event) ?? []).reduce(advance, nothingYet);
+  const steps = events.flatMap((event) => stepOf(event) ?? []);
+  const progress = steps.reduce(advance, nothingYet);
   const planned = progress.plan?.hops ?? [];
   const hop = progress.hops.at(-1) ?? planned[0];
   if (hop === undefined) return [];
   const endMs = status === 'running' ? undefined : events.at(-1)?.timestamp?.getTime();
+  const lastChoice = steps.findLast(({ state, type }) => state === anyMemberUpgrade && type === 'entered');
+  const isOfHop = lastChoice !== undefined && lastChoice.atMs >= (progress.hops.at(-1)?.beganAtMs ?? 0);
+  const later = isOfHop ? (lastChoice.data.next as NextMember).later : [];
   const ofHop = (one: Pick<Hop, 'from' | 'to'>) => ({ title: 'All members', change: describeChange(one) });
   return [
     ...progress.hops.slice(0, -1).map((one) => ({ ...ofHop(one), status: 'succeeded' as const, ...timesOf(one) })),
-    ...listMembers(progress, { members: [], ...hop }, { status, endedAtMs: endMs }),
+    ...listMembers(progress, { members: [], ...hop, later }, { status, endedAtMs: endMs }),
     ...planned.slice(Math.max(1, progress.hops.length)).map((one) => ({ ...ofHop(one), status: 'waiting' as const })),
   ];
 }
 
 function listMembers(
   { members, doing }: Progress,
-  hop: Pick<HopProgress, 'from' | 'to' | 'members'>,
+  hop: Pick<HopProgress, 'from' | 'to' | 'members'> & Partial<Pick<NextMember, 'later'>>,
   unfinished: Pick<StepView, 'status' | 'endedAtMs'>,
 ): readonly StepView[] {
   const change = describeChange(hop);
@@ -45,8 +50,10 @@ function listMembers(
   const others = members
     .map(({ member, newMember, after }) => ({ instanceId: newMember ?? member, after }))
     .filter(({ instanceId }) => !known.includes(instanceId));
-  // A rollback and a resumed upgrade find members that have the target already.
-  const isSpared = ({ after }: { readonly after: string }): boolean => after === hop.to && hop.from !== hop.to;
+  // A rollback and a resumed upgrade find members that have the target already. The hop knows better than the plan,
+  // because the step of a stopped execution can end after that plan.
+  const isSpared = ({ instanceId, after }: (typeof others)[number]): boolean =>
+    after === hop.to && hop.from !== hop.to && !hop.later?.includes(instanceId);
   const spared = { title: '', change: hop.to, status: 'succeeded', phase: 'Needs no change' } as const;
   return [
     ...others.filter(isSpared).map(({ instanceId }) => ({ ...spared, instanceId })),

@@ -58,13 +58,18 @@ testWithBrowser('an upgrade is started and stopped with the keyboard alone, and 
   await pressByKeyboard(page, 'Stop…');
   await pressByKeyboard(page, 'Stop it');
   await see('halt', { well: /Degraded: clients are served/, running: /Stopped here/, toDo: /^Yes/ });
-  atSecond.release();
 
   const rollingBack = hold(/Upgrade member \d of 3/);
   await button(page, /^Roll back/).click();
   await planAndStart(page);
   await button(page, /^Upgrade member \d of 3: running/).waitFor();
-  await see('rollback', { running: new RegExp(`Rollback.*${newer} → ${older} In progress`), toDo: /^No/ });
+  // The lock has a new token, so the step of the stopped upgrade changes nothing.
+  atSecond.release();
+  await see('rollback', {
+    member: /It is member/,
+    running: new RegExp(`Rollback.*${newer} → ${older} In progress`),
+    toDo: /^No/,
+  });
   rollingBack.release();
   await expectAnswers(page, { well: /Healthy/, running: /Cluster rolled back/ });
   await button(page, 'History').click();
@@ -88,13 +93,17 @@ testWithBrowser('a cluster moves into a third region, and then loses a link, tha
   await button(page, 'Change the regions').click();
   await page.getByLabel('Region that changes').selectOption(third);
   await planAndStart(page);
-  await see('migration', { running: new RegExp(`Add a member in ${third}.*Done.*Remove an instance`), well: /4 of 4/ });
+  await see('migration', {
+    running: new RegExp(`Add a member in ${third}.*Done.*Remove an instance`),
+    well: /4 of 4/,
+    member: /It leaves/,
+  });
   leaving.release();
   await expectAnswers(page, { running: /Succeeded/, ...idle });
 
   await button(page, new RegExp(`Link between ${second} and ${third}`)).click();
   await button(page, 'Cut both directions').click();
-  await see('broken-link', { well: /Degraded: clients are served/ });
+  await see('broken-link', { well: /clients are served/, toDo: /^Perhaps/ });
   await button(page, 'Restore').click();
   await expectAnswers(page, idle);
 

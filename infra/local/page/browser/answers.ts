@@ -34,7 +34,7 @@ export function sayWhatRuns({ upkeep }: MembersView, executions: readonly Execut
 function describeWait({ wait, activity }: UpkeepView): string {
   if (wait !== undefined) return `It waits for ${wait.text}.`;
   const timer = activity?.timer;
-  return timer ? `It waits for ${timer.text}, until ${timeOf(timer.endsAt)}.` : 'It holds the lock.';
+  return timer ? `It waits for ${timer.text}, until ${timeOf(timer.endsAt)}.` : '';
 }
 
 /** Returns the last execution of a machine that was meant to change something, and was not refused. */
@@ -126,6 +126,8 @@ function adviseWithoutEmergency(view: MembersView, executions: readonly Executio
         ? `If this lasts, run ${formatCommand('status', view.upkeep)}.`
         : 'Open the problem below. It has the cause, and what to do.',
     );
+  if (!lock.held && view.upkeep.brokenLinks?.length)
+    return perhaps('A link is broken. The warning below says what to check.');
   const latest = findLatest(executions);
   if (latest?.isRefused) return { status: 'waiting', word: 'No', text: `“${latest.title}” was refused.` };
   if (latest && (['FAILED', 'TIMED_OUT'].includes(latest.status) || latest.missed !== undefined))

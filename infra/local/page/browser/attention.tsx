@@ -18,6 +18,7 @@ interface Props {
   /** Null if they are unknown. */
   readonly executions: readonly ExecutionSummary[] | null;
   readonly mayChange: boolean;
+  readonly hasRegions: boolean;
   /** Opens the form. Null if no operation can start. */
   readonly wish: ((wish: Wish) => void) | null;
 }
@@ -30,9 +31,12 @@ const headlines: Readonly<Record<string, string>> = {
   No: 'No action needed',
 };
 
-export function Attention({ view, executions, mayChange, wish }: Props) {
+export function Attention({ view, executions, mayChange, hasRegions, wish }: Props) {
   const { problems, warnings = [], alarms = [], paused = [], lock } = view.upkeep;
   const { status, word, text } = sayWhatToDo(view, executions);
+  const offered = Object.entries(mainOperations).filter(
+    ([machine]) => hasRegions || machine !== 'MultiregionMigration',
+  );
   const isIdle = word === 'No' && !lock?.held && !executions?.some((one) => one.status === 'RUNNING');
   return (
     <section class={`card attention ${status}`} aria-label="What to do">
@@ -47,7 +51,7 @@ export function Attention({ view, executions, mayChange, wish }: Props) {
       <WaysOut upkeep={view.upkeep} wish={wish} />
       {isIdle && wish && (
         <div class="buttons">
-          {Object.entries(mainOperations).map(([machine, { title }]) => (
+          {offered.map(([machine, { title }]) => (
             <Button key={machine} act={() => wish({ machine })}>
               {title}…
             </Button>

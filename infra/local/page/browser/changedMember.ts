@@ -62,7 +62,7 @@ function describeState(state: string | undefined): Answer {
   if (state === undefined) return unknown('The running step could not be read.');
   const removed = /^(?:Remove an?|All) (old|new) member/.exec(state)?.[1];
   if (removed !== undefined) return changing(`The ${removed} members`, 'They are removed one at a time.');
-  return none(`The running step is “${state}”.`);
+  return none();
 }
 
 function describeStep(view: MembersView, step: OperationStep): Answer {

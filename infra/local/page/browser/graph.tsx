@@ -108,16 +108,18 @@ function draw(frame: HTMLElement, text: string, select: (name: string) => void):
       event.preventDefault();
       select(name);
     });
-    node.append(badge(node.getBBox()));
+    node.parentNode?.append(badge(node));
   }
 }
 
-/** Position of the mark and the count: the upper right corner. */
-function badge(box: DOMRect): SVGGElement {
+/** The mark and the count, at the upper right corner. They are no part of the button's text, and lie above the edges. */
+function badge(node: SVGGElement): SVGGElement {
+  const box = node.getBBox();
   const group = document.createElementNS(svgNamespace, 'g');
+  group.id = `badge-${node.id}`;
   group.setAttribute('class', 'badge');
   group.setAttribute('aria-hidden', 'true');
-  group.setAttribute('transform', `translate(${box.x + box.width + 2} ${box.y - 2})`);
+  group.setAttribute('transform', `translate(${box.x + box.width + 4} ${box.y - 2})`);
   group.append(document.createElementNS(svgNamespace, 'rect'), document.createElementNS(svgNamespace, 'text'));
   return group;
 }
@@ -134,7 +136,9 @@ function colour(frame: HTMLElement, states: readonly StateProgress[], selected: 
     if (words && state.label) words.textContent = state.label;
     node.dataset.status = state.status;
     const text = state.status === 'waiting' ? '' : [stateMarks[state.status], countOf(state)].filter(Boolean).join(' ');
-    fill(node.querySelector('.badge'), text);
+    const mark = document.getElementById(`badge-${node.id}`);
+    mark?.setAttribute('class', `badge ${state.status}`);
+    fill(mark, text);
   }
 }
 
@@ -146,5 +150,4 @@ function fill(badge: Element | null, text: string): void {
   for (const [name, value] of Object.entries({ x: -width / 2, y: -9, width, height: 18, rx: 9 })) {
     rect.setAttribute(name, String(value));
   }
-  badge.classList.toggle('empty', text === '');
 }

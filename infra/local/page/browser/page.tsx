@@ -29,6 +29,7 @@ export function Page() {
   const [wish, setWish] = useState<Wish | null>(null);
   const [showsHistory, setShowsHistory] = useState(false);
   const { machines, executions, list, readList } = useLists(version, connected, refresh);
+  const regions = links?.regions ?? [];
   const upkeep = members?.upkeep;
   const held = upkeep?.lock?.held ?? null;
   const hasHome = upkeep?.awayHome === undefined;
@@ -57,7 +58,13 @@ export function Page() {
         <Cluster view={members} links={links} executions={readList} mayChange={mayChange} />
         <div class="work">
           {members && (
-            <Attention view={members} executions={readList} mayChange={mayChange} wish={mayStart ? setWish : null} />
+            <Attention
+              hasRegions={regions.length > 1}
+              view={members}
+              executions={readList}
+              mayChange={mayChange}
+              wish={mayStart ? setWish : null}
+            />
           )}
           {shown === null ? (
             <NoOperation isKnown={executions.value !== null} awayHome={upkeep?.awayHome} />
@@ -94,7 +101,7 @@ export function Page() {
         <StartDialog
           machines={machines.value.stateMachines}
           view={members}
-          regions={links?.regions ?? []}
+          regions={regions}
           started={showStarted}
           close={() => setWish(null)}
           {...{ wish, version }}

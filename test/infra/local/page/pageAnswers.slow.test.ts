@@ -42,7 +42,12 @@ describeInChromium('the first screen', (see) => {
         });
       holdLock('RUNNING', atRisk);
       rehearsal.setMembers([member(1), member(2, { health: 'converging' }), member(3)]);
-      await expectAnswers(page, { well: /Quorum at risk/, running: /3\.7.*lock/, member: atSecond, toDo: /Not now/ });
+      await expectAnswers(page, {
+        well: /Quorum at risk/,
+        running: /3\.7.*Running/,
+        member: atSecond,
+        toDo: /Not now/,
+      });
       await button(page, 'History').click();
       await page.locator('.executions li li').getByText('from 3.6.17 to 3.7.4').waitFor();
       await page.keyboard.press('Escape');

@@ -51,6 +51,12 @@ test('a resumed upgrade does not wait for a member that has the target', () => {
   ]);
 });
 
+test('a member that has changed since the plan is waited for', () => {
+  const story = beginUpgrade('3.6.17', '3.5.36');
+  story.enter('Task', upgradeMemberState('1 of 2'), 0, { next: { member: 'i-2', later: ['i-1'] } });
+  expect(describeSteps('RollingUpgrade', story, 'running')).toContain('i-1 3.5.36 → 3.6.17 waiting');
+});
+
 test('a rotation has a row for each instance, and says what happens between two of them', () => {
   const story = new Story();
   const planned = story.task(
