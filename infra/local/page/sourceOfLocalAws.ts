@@ -4,7 +4,6 @@
  */
 
 import type { EventEmitter } from 'node:events';
-import { request as httpRequest } from 'node:http';
 import { paginateListObjectsV2, S3Client, type S3ClientConfig } from '@aws-sdk/client-s3';
 import {
   DescribeExecutionCommand,
@@ -19,6 +18,7 @@ import {
 } from '@aws-sdk/client-sfn';
 import type { Problem } from '#model/reports/problems.ts';
 import { regionOfZone } from '#model/rules/regions.ts';
+import { exchange } from '../../../agent/clients/http.ts';
 import { type Description, statusPort } from '../../../agent/protocol.ts';
 import { listed } from '../../../tasks/aws/pages.ts';
 import { readMembershipTurn, readTiming } from '../../../tasks/aws/record.ts';
@@ -187,30 +187,11 @@ async function statusOf(
   }
 }
 
-function fetchText(url: string, deadlineMs: number): Promise<string> {
-  return new Promise((resolve, reject) => {
-    const request = httpRequest(url, { agent: false, signal: AbortSignal.timeout(deadlineMs) }, (response) => {
-      let text = '';
-      response.setEncoding('utf8');
-      response.on('data', (chunk: string) => {
-        text += chunk;
-        if (text.length > statusBytes) request.destroy(new Error(`the response is longer than ${statusBytes} bytes`));
-      });
-      response.once('error', reject);
-      response.once('end', () => {
-        if (response.statusCode === 200) resolve(text);
-        else reject(new Error(`status ${response.statusCode}`));
-      });
-    });
-    request.end();
-    request.once('error', (error) => {
-      reject(
-        error.name === 'AbortError' || error.name === 'TimeoutError'
-          ? new Error(`no response within ${deadlineMs} ms`)
-          : error,
-      );
-    });
-  });
+async function fetchText(url: string, timeoutMs: number): Promise<string> {
+  const request = { method: 'GET', url, timeoutMs, longestAnswer: statusBytes, newConnection: true };
+  const { status, body } = await exchange(request);
+  if (status !== 200) throw new Error(`status ${status}`);
+  return body;
 }
 
 /** Returns nothing if DynamoDB does not answer. */

@@ -74,7 +74,7 @@ test('members with and without an agent that answers', async () => {
   expect(members.map(({ instanceId, health, version, reasons }) => [instanceId, health, version, ...reasons])).toEqual([
     ['i-11', 'healthy', '3.5.36'],
     ['i-12', 'unknown', null, 'the agent does not answer: status 500'],
-    ['i-14', 'unknown', null, 'the agent does not answer: the response is longer than 1048576 bytes'],
+    ['i-14', 'unknown', null, expect.stringMatching(/^the agent does not answer: .*longer than 1048576 bytes$/)],
     ['i-15', 'unknown', null, expect.stringContaining('ECONNREFUSED')],
     ['i-16', 'converging', null, 'the instance is pending'],
   ]);
@@ -83,7 +83,10 @@ test('members with and without an agent that answers', async () => {
 
 test('the page does not wait for an agent that does not answer', async () => {
   const [member] = await sourceWith([await agent(13, () => {})], new EventEmitter(), 50).members();
-  expect(member).toMatchObject({ health: 'unknown', reasons: ['the agent does not answer: no response within 50 ms'] });
+  expect(member).toMatchObject({
+    health: 'unknown',
+    reasons: [expect.stringMatching(/^the agent does not answer: .*within 50 ms$/)],
+  });
 });
 
 test('one lost answer does not make a member unknown', async () => {
