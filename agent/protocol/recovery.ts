@@ -26,9 +26,9 @@ export const recoveryCommands = {
   },
 } satisfies Declarations;
 
-/** Numbers of keys. Agents of 1.0 return only `written` and `skipped`. */
+/** Numbers of keys. */
 export interface PutKeys extends Readonly<Partial<Record<KeyOutcome, number>>> {
-  /** 0 in a dry run. Agents of earlier releases also write unchanged keys. */
+  /** 0 in a dry run. */
   readonly written: number;
   readonly skipped: number;
   /** In how many transactions the keys were written. Absent in a dry run, and from agents up to 1.4. */

@@ -10,7 +10,7 @@ import type { LockHolder } from '../shared/tasks.ts';
 export async function beginGivingUp(holder: LockHolder, region: string): Promise<void> {
   await giveUpRegion(holder, region);
   await endHaltedRotation(holder);
-  // Agents of earlier releases would join again after each removal. In a group without capacity, they leave instead.
+  // If the region's Auto Scaling still answers, it terminates the instances and launches no successors.
   await setDesiredCapacity(region, 0).catch(logIfProgrammingError);
 }
 

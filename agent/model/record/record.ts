@@ -140,7 +140,7 @@ export interface LockRecord {
   readonly allowsJoining?: boolean;
   /**
    * Whether the operation survives the replacement of a lost member. The agents then remove dead members, and instances
-   * of the home region join also without `allowsJoining`. Agents of earlier releases ignore the field, and wait.
+   * of the home region join also without `allowsJoining`.
    */
   readonly allowsRepairs?: boolean;
   /** The region to which a region change adds a first member. Instances of the other regions join as those at home. */
@@ -153,7 +153,7 @@ export interface LockRecord {
   readonly allowsRestarts?: boolean;
   /**
    * A drill holds the lock. It pauses no repair, and leaves nothing to resume: once the drill has ended, the lock counts
-   * as free. Agents of earlier releases ignore the field, so a drill refuses them.
+   * as free.
    */
   readonly isDrill?: boolean;
   /** The member or instance that the operation has chosen last, for its halt and the status. Absent: none yet, or all are done. */

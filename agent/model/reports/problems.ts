@@ -2,7 +2,7 @@ import type { Heading } from './headings.ts';
 import type { ReasonCode } from './reasons.ts';
 import { measureJsonBytes, shortenText } from './shortTexts.ts';
 
-/** A problem that an operator has to solve, in the format of the agents, `npm run status` and the page. */
+/** A problem that an operator has to solve, in the format of the agents, `status` and the page. */
 export interface Problem {
   /** What happened, to which resource, and what to do next. */
   readonly text: string;

@@ -54,7 +54,7 @@ async function endpointsOf(outputs: Outputs, { of, member }: Choice): Promise<st
       ? (lasting ?? outputs.ClientEndpoints)?.startsWith('https:')
       : settled === 'tls';
   if (member === null && lasting !== undefined) return lasting.replaceAll(/https?:/g, isSecure ? 'https:' : 'http:');
-  // A stack of 1.0 has no lasting names, and a stack in progress does not report them.
+  // A stack in progress does not report its lasting names.
   if (member === null && withheldIn in outputs)
     say(`The stack is in the state ${outputs[withheldIn]}, so the endpoints are the members' current IP addresses.`);
   const { instances } = (await readStatus(outputs)).group;

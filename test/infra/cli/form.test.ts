@@ -311,7 +311,10 @@ describe('the other operations', () => {
 
 test.each(['pipe', 'terminal'] as const)('in a %s, a restore test says if it has compared no hashes', async (where) => {
   for (const hashIsEqual of [false, true]) {
-    ending({ outcome: 'Restore tested', output: { tested: { state: time, base: 'key', revision: 7, hashIsEqual } } });
+    ending({
+      outcome: 'Restore tested',
+      output: { backup: {}, tested: { state: time, base: 'key', revision: 7, hashIsEqual } },
+    });
     const { text, stderr } = await runCommand('test-restore', where);
     expect((where === 'pipe' ? stderr : text).includes('not compared')).toBe(!hashIsEqual);
   }

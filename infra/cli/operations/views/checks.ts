@@ -7,8 +7,7 @@ import { countText } from '../../shared/text.ts';
 import type { View } from './view.ts';
 
 interface Tested {
-  /** Absent for a stack of version 1.0. */
-  readonly backup?: RecoveryTasks['checkBackup']['output'];
+  readonly backup: RecoveryTasks['checkBackup']['output'];
   readonly tested: RecoveryTasks['testRestore']['output'];
   readonly removed?: RecoveryTasks['removeExpired']['output'];
   readonly copy?: RecoveryTasks['checkCopy']['output'];
@@ -25,13 +24,13 @@ export const backupView: View<never, Tested> = {
     return {
       details: labelledLines([
         ['Warning', (tested.warnings ?? []).map(sentence)],
-        ['Backup', [backup?.key ?? tested.base]],
+        ['Backup', [backup.key ?? tested.base]],
         ['Tested', [`A function has restored the state of ${tested.state}${revision}.`, compared]],
         ['Copy', copy ? [sentence(describeCopyCheck(copy))] : []],
         ['Removed', removed?.backups ? [`${countText(removed.backups, 'expired backup')}.`] : []],
       ]),
       result:
-        backup?.key === undefined
+        backup.key === undefined
           ? `Tested: the archive of cluster ${cluster} can be restored.`
           : `Backed up: cluster ${cluster} has a new backup, and its archive can be restored.`,
     };
