@@ -3,27 +3,29 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from '@jest/globals';
 import { clientPort, peerPort } from '#model/dns/addresses.ts';
 import { latestPatch } from '#model/versions/minors.ts';
+import { createEtcdMembership } from '../../../agent/clients/etcd/etcdMembership.ts';
 import { peers } from '../../../infra/local/links/places.ts';
 import { listAlarms } from '../support/alarms.ts';
 import { createdCluster, type TestCluster, threeTestRegions, within } from '../support/cluster.ts';
 import { resolveEndpoints } from '../support/dns.ts';
+import { cutPower } from '../support/instanceFaults.ts';
 import { expectLeasesAtAll } from '../support/leases.ts';
 import { awaitLinkStatus } from '../support/linkStatus.ts';
 import { expectPlaced } from '../support/multiregion.ts';
-import { leadingRegion, membersByRegion } from '../support/regionMembers.ts';
+import { eventuallyLedFromHome, leadingRegion, membersByRegion } from '../support/regionMembers.ts';
 import { closePort, cutBetween, type EndOutage, slowDown } from '../support/regionOutages.ts';
 
 const etcd = latestPatch('3.5');
 const [home, second, third] = threeTestRegions;
 const promisedMs = 90_000;
 /** The agents move the leadership home after 30 s, and names within 15 s. */
-let watchedMs = 60_000;
+const watchedMs = 60_000;
 let isSimulated = false;
 
-/** Simulated time is cheap enough to outlast the brake of the move home, and to wait for alarms. */
+/** Simulated time is cheap enough to wait for alarms, and exact enough to assert seconds. */
 // biome-ignore lint/suspicious/noExportsInTest: inSimulation.ts calls it
 export function useSimulation(): void {
-  [watchedMs, isSimulated] = [150_000, true];
+  isSimulated = true;
 }
 
 let cluster: TestCluster;
@@ -37,15 +39,23 @@ afterAll(() => cluster?.close());
 
 beforeEach(async () => {
   await expectPlaced(cluster, [1, 1, 1]);
-  // The brake of that move grows with each case.
-  await within(3_700_000, 'a leader at home', async () => (await sleep(2_000, true)) && isLedFrom(home));
+  await within(60_000, 'a leader at home', moveLeaderHome);
   const [a = '', b = '', c = ''] = (await membersByRegion(cluster)).flat().map(({ instanceId }) => instanceId);
   ids = [a, b, c];
   await awaitLinkStatus(cluster, []);
-}, 3_800_000);
+});
 afterEach(() => endFault?.());
 
-const isLedFrom = async (region: string): Promise<boolean> => (await leadingRegion(cluster)) === region;
+/** The agents' own move would use up its brake, which would then hide a wrong move in the next case. */
+async function moveLeaderHome(): Promise<boolean> {
+  const [atHome, ...others] = (await membersByRegion(cluster)).flat();
+  const leader = others.find(({ member }) => member?.isLeader);
+  if (leader !== undefined)
+    await createEtcdMembership({ address: leader.address, version: etcd, timeoutMs: 7_000 }).moveLeader(
+      atHome?.member?.id ?? '',
+    );
+  return (await leadingRegion(cluster)) === home;
+}
 
 /** Returns for each region's clients in how many regions their endpoints are, and how many lead to no member. */
 async function countEndpointRegions(): Promise<readonly (readonly [regions: number, stale: number])[]> {
@@ -96,10 +106,6 @@ test('leases last while no member can dial the home', async () => {
     [inSecond, atHome],
     [inThird, atHome],
   ]);
-  if (!isSimulated) return;
-  await within(120_000, 'the alarm', async () => listAlarms(cluster).includes('BrokenLink'));
-  await endFault?.();
-  await within(120_000, 'the end of the alarm', async () => !listAlarms(cluster).includes('BrokenLink'));
 });
 
 test('the leadership leaves a home that one member cannot dial', async () => {
@@ -118,10 +124,23 @@ test('the leadership goes around a cut link, and no member is replaced', async (
     [atHome, inSecond],
     [inSecond, atHome],
   ]);
+  if (!isSimulated) return;
+  await within(120_000, 'the alarm', async () => listAlarms(cluster).includes('BrokenLink'));
+  await endFault?.();
+  await within(120_000, 'the end of the alarm', async () => !listAlarms(cluster).includes('BrokenLink'));
+  await eventuallyLedFromHome(cluster);
 });
 
-test("the names stay while the leader's agent cannot query the other members", async () => {
+test("while the leader's agent cannot query the others, the names stay, and still follow a replacement", async () => {
   await awaitSpanningNames();
   endFault = await closePort(cluster, home, peers, clientPort);
   await expectNamesKept();
+  const [, inSecond] = ids;
+  await cutPower(await cluster.localAws.region(second), inSecond);
+  await within(600_000, 'names for the successor', async () => {
+    const [, [successor] = []] = await membersByRegion(cluster);
+    expect(await countEndpointRegions()).toEqual(spanningTwo);
+    const endpoints = await resolveEndpoints(cluster, second);
+    return successor !== undefined && successor.instanceId !== inSecond && endpoints.includes(successor.address);
+  });
 });

@@ -2,9 +2,13 @@
 import { expect } from '@jest/globals';
 import { problemsOf } from '../../../infra/cli/status/problems.ts';
 import { warningsOf } from '../../../infra/cli/status/warnings.ts';
-import { listBrokenLinks } from '../../../tasks/shared/decide/brokenLinks.ts';
+import { type BrokenLink, listBrokenLinks } from '../../../tasks/shared/decide/brokenLinks.ts';
 import { type TestCluster, within } from './cluster.ts';
 import { readStatusHere } from './console.ts';
+
+export async function readBrokenLinks(cluster: TestCluster): Promise<readonly BrokenLink[]> {
+  return listBrokenLinks((await readStatusHere(cluster)).group.instances);
+}
 
 /**
  * Waits until `status` names exactly these directions, and has exactly these problems.
