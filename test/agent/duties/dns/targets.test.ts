@@ -24,7 +24,7 @@ const state = partly<ClusterState>({
   version: '3.5.36',
   transport: 'tls',
 });
-const sick = { ...state, members: [knownMember('i-1', { healthy: false }), knownMember('i-2')] };
+const sick = { ...state, members: [knownMember('i-1', { healthy: false, reportsServing: false }), knownMember('i-2')] };
 let localAws: LocalAws;
 let dns: Dns;
 let problems: object[];
