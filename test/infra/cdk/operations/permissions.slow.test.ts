@@ -43,13 +43,7 @@ test('operations can describe only the executions of the cluster’s machines', 
   const looking = allowing(/^states:DescribeExecution$/).filter(
     ({ policy }) => !/^(StartingMachines|MaintenanceMachine)Role/.test(policy),
   );
-  expect(operationsThatMay(/^states:DescribeExecution$/)).toEqual([
-    'bootstrap',
-    'upgrade',
-    'rotation',
-    'tls',
-    'recovery',
-  ]);
+  expect(operationsThatMay(/^states:DescribeExecution$/)).toEqual(['upgrade', 'rotation', 'tls', 'recovery']);
   for (const { statement } of looking)
     expect(JSON.stringify(statement.Resource)).toMatch(
       /:execution:etcd-etcd-(RotateInstances|RollingUpgrade|MigrateToTls|RotateCertificateAuthority|RecoverCluster|Maintenance|Drill|ClusterBootstrap|UpgradeHop(ByReplacement)?|ReconfigureMembers|RestoreKeys|TestRestore):\*/,
