@@ -96,7 +96,7 @@ test('the command names services that do not answer and shows the rest', async (
   expect(code).toBe(1);
   expect(stdout).toMatch(/^the cluster record could not be read from DynamoDB: AccessDenied/m);
   expect(stdout).toMatch(/^the executions could not be read from Step Functions: AccessDenied/m);
-  expect(stdout).toMatch(/^eu-west-1 does not answer for its Auto Scaling group: /m);
+  expect(stdout).toMatch(/^the Auto Scaling group in eu-west-1 cannot be read: /m);
   expect(stdout).toMatch(/^Lock +not known$/m);
   expect(stdout.match(new RegExp(`${release} {2}TLS +(leader|follower) +healthy`, 'g'))).toHaveLength(3);
 });

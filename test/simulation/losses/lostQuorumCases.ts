@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
-import { problemsOf } from '../../../infra/cli/status/problems.ts';
+import { findWaysOut } from '../../../infra/cli/status/halt.ts';
 import { createCluster } from '../../cluster/maintenance/maintainedCluster.ts';
 import { listAdvisedStarts } from '../../cluster/support/advisedStarts.ts';
 import { createAlarms, gated } from '../../cluster/support/alarmGate.ts';
@@ -142,7 +142,10 @@ test('the status and the refusal of a recovery name the upgrade that has yet to 
   for (const id of (await groupOf(cluster)).instances.slice(1)) await lose(cluster, id);
   await sleep(minuteMs);
   const advice = `stop the execution ${execution}`;
-  expect(problemsOf(await readStatusHere(cluster))[0]?.text).toContain(advice);
+  expect(findWaysOut(await readStatusHere(cluster))[0]).toMatchObject({
+    kind: 'recover',
+    remark: expect.stringContaining(advice),
+  });
   expect((await recover()).cause).toContain(advice);
   await stop(cluster, execution);
   await succeeds(recover());
