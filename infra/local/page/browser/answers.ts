@@ -3,6 +3,7 @@
 import { nameAlarms } from '../../../../tasks/shared/decide/alarmStates.ts';
 import { describeHeldLock } from '../../../../tasks/shared/decide/haltSummary.ts';
 import { canResumeByRedrive } from '../../../../tasks/shared/decide/redrive.ts';
+import type { WayOut } from '../../../../tasks/shared/decide/wayOut.ts';
 import { formatCommand, type HeldLock, introduceWaysOut, isKept } from '../heldLock.ts';
 import { shortName } from '../titles.ts';
 import type { Answer, ExecutionSummary, MembersView, UpkeepView } from '../views.ts';
@@ -72,8 +73,7 @@ function chooseAdvice(view: MembersView, executions: readonly ExecutionSummary[]
     return yes(`Bring ${upkeep.awayHome} back. Until then, no operation starts, and nothing is repaired or archived.`);
   if (runs('RecoverCluster')) return notNow('Clients fail until the new cluster serves.');
   if (isKept(held)) return yes(adviseOnHalt(held, view));
-  if (upkeep.waysWithoutLock?.[0]?.kind === 'wait') return notNow('');
-  if (upkeep.waysWithoutLock) return yes('Choose a way out below.');
+  if (upkeep.waysWithoutLock) return adviseOnWays(upkeep.waysWithoutLock, view);
   if (runs('Drill') && health.verdict === 'down')
     return perhaps(`The drill stops writes for some seconds. If this lasts, run ${statusCommand}.`);
   if (runs('Drill')) return notNow('The failure is intended. The drill fails if the agents do not repair it.');
@@ -137,6 +137,11 @@ function adviseWithoutEmergency(view: MembersView, executions: readonly Executio
     ...(alarms.length > 0 ? ['The alarms below are about the earlier halt, and end by themselves.'] : []),
   ];
   return { status: 'waiting', word: 'No', text: remarks.join(' ') };
+}
+
+function adviseOnWays([best]: readonly WayOut[], { health }: MembersView): Answer {
+  if (health.verdict === 'down') return yes('Clients fail. Choose a way out below.');
+  return best?.kind === 'wait' && health.verdict !== 'unknown' ? notNow('') : yes('Choose a way out below.');
 }
 
 function adviseOnHalt(held: HeldLock, { health, upkeep }: MembersView): string {

@@ -54,7 +54,10 @@ function describeState({ instanceId, health, condition, role }: MemberView, upke
   if (joining?.includes(instanceId)) return { status: 'running', state: role === 'learner' ? role : 'joining' };
   if (surplus?.includes(instanceId)) return { status: 'aborted', state: 'not a member' };
   if (leaving?.includes(instanceId)) return { status: 'running', state: 'leaving' };
-  if (health === 'healthy') return { status: 'succeeded', state: '' };
+  const isUp = upkeep.voters.some(({ name, state }) => name === instanceId && state === 'up');
+  // An agent also reports `converging` while its member serves, such as after an election.
+  if (health === 'healthy' || (isUp && health === 'converging' && condition === undefined))
+    return { status: 'succeeded', state: '' };
   const blocks = wait?.isBlocked && wait.instanceId === instanceId;
   const isSick = blocks || (condition !== undefined && condition !== conditionText.catchingUp);
   return { status: isSick ? 'failed' : healthStatus[health], state: condition ?? healthWords[health] };

@@ -3,6 +3,7 @@
 import { expect } from '@jest/globals';
 import type { Problem } from '#model/reports/problems.ts';
 import { parentField } from '../../../../tasks/input/machineInput.ts';
+import { buildWait } from '../../../../tasks/shared/decide/wayOut.ts';
 import { partly } from '../../../partly.ts';
 import { describeInChromium } from './chromium.ts';
 import { inspect, laptop } from './looks.ts';
@@ -128,6 +129,14 @@ describeInChromium('the first screen', (see) => {
     await page.getByRole('button', { name: 'Return…' }).click();
     expect(JSON.parse(await page.getByLabel('(JSON)').inputValue())).toEqual(way.input);
     await expectAnswers(page, { toDo: /^Yes/ });
+  });
+
+  see('calls waiting enough only while clients are served', async ({ page, rehearsal }) => {
+    const waiting = { ...inOrder, problems: [atRisk], waysWithoutLock: [buildWait('wait for the region')] };
+    rehearsal.setUpkeep(waiting);
+    await expectAnswers(page, { toDo: /^Not now/ });
+    rehearsal.setUpkeep({ ...waiting, serves: false });
+    await expectAnswers(page, { toDo: /^Yes.*Clients fail/ });
   });
 
   see('never puts a way without a rollback forward', async ({ page, rehearsal }) => {
