@@ -40,5 +40,7 @@ test.each(formats.slice(1))('the deleted cluster of %s returns with its keys and
   // This process still presents the certificate that the earlier release has issued.
   const [{ address = '' } = {}] = await settled(cluster, 1, 300_000);
   expect((await readFolder(address, etcd, 'kept')).size).toBe(keys.size);
+  // The newest state is refused until the returned cluster has a backup.
+  await archived(cluster);
   await expectRestored(cluster, to);
 });

@@ -46,7 +46,7 @@ test('operations can describe only the executions of the cluster’s machines', 
   expect(operationsThatMay(/^states:DescribeExecution$/)).toEqual(['upgrade', 'rotation', 'tls', 'recovery']);
   for (const { statement } of looking)
     expect(JSON.stringify(statement.Resource)).toMatch(
-      /:execution:etcd-etcd-(RotateInstances|RollingUpgrade|MigrateToTls|RotateCertificateAuthority|RecoverCluster|Maintenance|Drill|ClusterBootstrap|UpgradeHop(ByReplacement)?|ReconfigureMembers|RestoreKeys|TestRestore):\*/,
+      /:execution:etcd-etcd-(RotateInstances|RollingUpgrade|MigrateToTls|RotateCertificateAuthority|RecoverCluster|Maintenance|Drill):\*/,
     );
 });
 
