@@ -11,7 +11,8 @@ const varyingTexts: readonly (readonly [RegExp, string])[] = [
   [/-----BEGIN.*?-----END [A-Z ]+-----(\\n)?/g, 'PEM'],
   [/\/\S*\/instances\//g, '/'],
   [/\d+\.\d+\.\d+\+\w+/g, 'RELEASE'],
-  [/\b(entry|entries|revision|committed|about|takes|regions is|duties for) \d+( to \d+)?/g, '$1 #'],
+  [/\b(takes|regions is) [\d.]+ ms/g, '$1 # ms'],
+  [/\b(entry|entries|revision|committed|about|takes|duties for) \d+( to \d+)?/g, '$1 #'],
   [/\b[\d.]+ ((later )?writes)\b/g, '# $1'],
 ];
 
