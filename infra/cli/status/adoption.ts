@@ -3,7 +3,7 @@ import type { Problem } from '#model/reports/problems.ts';
 import type { StatusFacts, Warning } from './facts.ts';
 
 /** Returns whether the instances wait for AdoptCluster. */
-export function awaitsAdoption({ adoption }: StatusFacts): boolean {
+export function awaitsAdoption({ adoption }: Pick<StatusFacts, 'adoption'>): boolean {
   return ['none', 'preparing', 'releasing', 'rolledBack'].includes(adoption ?? '');
 }
 

@@ -43,12 +43,25 @@ export async function bootstrapCluster(
 
 /** Returns the members of a cluster that was created, and the transport that their clients must use. */
 export async function readMembers(localAws: LocalAws, outputs: Outputs): Promise<Bootstrapped> {
-  const { endpoint, credentials, context } = localAws;
+  const [bootstrap, record] = await Promise.all([
+    readLocalItem(localAws, outputs, 'bootstrap'),
+    readLocalItem(localAws, outputs, 'transport'),
+  ]);
+  if (bootstrap === null)
+    throw new Fault('RecordConflict', `cluster ${output(outputs, 'ClusterName')} has no bootstrap record`);
+  const transport = clusterTransport(bootstrap, record).settled;
+  return { transport, members: await membersOf(localAws, transport) };
+}
+
+export function readLocalItem<Name extends 'bootstrap' | 'transport' | 'adoption'>(
+  { endpoint, credentials, context }: LocalAws,
+  outputs: Outputs,
+  name: Name,
+) {
   const table = new DynamoDBClient({ endpoint, credentials, region: context.region });
-  const transport = await transportOf(table, output(outputs, 'TableName'), output(outputs, 'ClusterName')).finally(() =>
+  return readItem(table, output(outputs, 'TableName'), output(outputs, 'ClusterName'), name).finally(() =>
     table.destroy(),
   );
-  return { transport, members: await membersOf(localAws, transport) };
 }
 
 async function runningExecution(states: SFNClient, stateMachineArn: string): Promise<string | undefined> {
@@ -77,14 +90,4 @@ async function membersOf(localAws: LocalAws, transport: TransportMode): Promise<
     name: instanceId,
     clientUrl: clientUrl(address, transport === 'tls'),
   }));
-}
-
-/** Returns the transport that clients must use. Throws `RecordConflict` if the cluster record has none. */
-async function transportOf(table: DynamoDBClient, TableName: string, cluster: string): Promise<TransportMode> {
-  const [bootstrap, record] = await Promise.all([
-    readItem(table, TableName, cluster, 'bootstrap'),
-    readItem(table, TableName, cluster, 'transport'),
-  ]);
-  if (bootstrap === null) throw new Fault('RecordConflict', `cluster ${cluster} has no bootstrap record`);
-  return clusterTransport(bootstrap, record).settled;
 }

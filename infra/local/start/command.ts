@@ -15,9 +15,7 @@ import { say } from '../../cli/shared/invocation.ts';
 import { type Outputs, output } from '../../cli/shared/outputs.ts';
 import { isForPerson } from '../../cli/shared/terminal.ts';
 import { awaitsAdoption } from '../../cli/status/adoption.ts';
-import type { StatusFacts } from '../../cli/status/facts.ts';
-import { problemsOf } from '../../cli/status/problems.ts';
-import { verdictOf } from '../../cli/status/summary.ts';
+import type { Verdict } from '../../cli/status/verdict.ts';
 import { type LocalAws, openLocalAws } from '../aws/localAws.ts';
 import { makeFolder } from '../aws/regions/folder.ts';
 import { progressPrinter } from '../etcd/progress.ts';
@@ -38,7 +36,7 @@ import { localDefaults } from './localUse.ts';
 import { operatorFiles, operatorIdentity, withOperatorUser } from './operator.ts';
 import { parseStartOptions, type StartOptions, usage } from './options.ts';
 import { onFreePort } from './port.ts';
-import { awaitMembers, readLocalStatus } from './resume.ts';
+import { awaitMembers, readCreation } from './resume.ts';
 import { listMembers, saveCluster, savedCluster } from './savedSettings.ts';
 import { createUpgradeAlarms } from './upgradeAlarms.ts';
 
@@ -143,7 +141,7 @@ async function startCluster(folder: string, choice: Choice, options: StartOption
   // Written before the bootstrap, so that `etcd-appliance status` can explain a failed one.
   writeEndpoints(folder, { ...reached, members: [] });
   const advice = describeAdoption(adoption || settings, reached, options.data);
-  await awaitCluster({ localAws, reached, lasting, data: options.data, isNew, isResized }, advice, alarmAdvice);
+  await awaitCluster({ localAws, reached, lasting, data: options.data, isResized }, advice, alarmAdvice);
 }
 
 interface Deployed {
@@ -152,28 +150,27 @@ interface Deployed {
   readonly lasting: LastingEndpoints;
   /** The folder as it was typed. */
   readonly data: string;
-  readonly isNew: boolean;
   /** Whether this start has changed the number of members. */
   readonly isResized: boolean;
 }
 
 /** Waits for the members of an existing cluster, or for the creation of a new one, and prints the endpoints. */
 async function awaitCluster(deployed: Deployed, adoptionAdvice: readonly string[], alarmAdvice: string): Promise<void> {
-  const { localAws, reached, data, isNew, isResized } = deployed;
-  const readFacts = () => readLocalStatus(localAws, reached.outputs);
-  const found = isNew ? null : await readFacts();
-  if (found === null ? adoptionAdvice.length > 0 : awaitsAdoption(found)) {
+  const { localAws, reached, data, isResized } = deployed;
+  const creation = await readCreation(localAws, reached.outputs);
+  if (adoptionAdvice.length > 0 && awaitsAdoption(creation)) {
     for (const line of adoptionAdvice) print(line);
     return print('Ctrl-C stops its processes and keeps the data.');
   }
-  const resumed = found?.bootstrap?.createdAt === undefined ? null : await awaitMembers(readFacts, isResized, print);
-  const bootstrapped = await (resumed === null ? createCluster : readMembers)(localAws, reached.outputs);
+  const verdict = creation.isCreated ? await awaitMembers(localAws, reached.outputs, isResized, print) : null;
+  const bootstrapped = await (creation.isCreated ? readMembers : createCluster)(localAws, reached.outputs);
   if (bootstrapped === null) return;
   await printEndpoints(deployed, bootstrapped);
   process.stdout.write(alarmAdvice);
-  const isServing = resumed === null || printVerdict(resumed, data);
+  if (verdict !== null) printVerdict(verdict, data);
   suggestOutage(localAws);
-  print(`The ${isServing ? 'cluster' : 'local AWS'} is running. Ctrl-C stops it and keeps the data.`);
+  const mayBeDown = verdict?.level === 'down' || verdict?.level === 'unknown';
+  print(`The ${mayBeDown ? 'local AWS' : 'cluster'} is running. Ctrl-C stops it and keeps the data.`);
 }
 
 async function printEndpoints(
@@ -206,13 +203,9 @@ function createCluster(localAws: LocalAws, outputs: Outputs): Promise<Bootstrapp
   });
 }
 
-/** Returns whether the cluster is known to serve. */
-function printVerdict(facts: StatusFacts, data: string): boolean {
-  // Its warnings would include the names that a local cluster does not advertise.
-  const { level, word, text } = verdictOf(facts, problemsOf(facts), []);
+function printVerdict({ level, word, text }: Verdict, data: string): void {
   print(`Resumed. ${word}: ${text}`);
   if (level !== 'healthy') print(`For the details and what to do, run: ${commandFor({ data }, 'status')}`);
-  return level !== 'down' && level !== 'unknown';
 }
 
 /** Names the cuts of the last run. Those from AWS end, and all regions return, because the deployment needs them. */

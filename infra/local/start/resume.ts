@@ -1,13 +1,17 @@
 /** Waits for the members of an existing cluster after a restart. It starts no execution, and changes nothing. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { AdoptionPhase } from '#model/record/adoption.ts';
 import type { Problem } from '#model/reports/problems.ts';
 import { type Outputs, useLocalAws } from '../../cli/shared/outputs.ts';
 import type { StatusFacts } from '../../cli/status/facts.ts';
 import { operating, problemsOf } from '../../cli/status/problems.ts';
 import { readStatus } from '../../cli/status/read.ts';
 import { describeService, type Voter } from '../../cli/status/service.ts';
+import { verdictOf } from '../../cli/status/summary.ts';
+import { judgeVerdict, type Verdict } from '../../cli/status/verdict.ts';
 import type { LocalAws } from '../aws/localAws.ts';
+import { readLocalItem } from './bootstrap.ts';
 
 /** What a start waits for, and for how many milliseconds. Some states last, such as a member behind a cut link. */
 const limitsMs = {
@@ -19,29 +23,49 @@ const limitsMs = {
 
 type Wait = keyof typeof limitsMs;
 
-export function readLocalStatus({ endpoint, context, credentials }: LocalAws, outputs: Outputs): Promise<StatusFacts> {
-  useLocalAws(endpoint, context.region, credentials);
-  return readStatus(outputs, { isBrief: true });
+/** Returns from the table whether the cluster was created, and the phase of its adoption. */
+export async function readCreation(
+  localAws: LocalAws,
+  outputs: Outputs,
+): Promise<{ readonly isCreated: boolean; readonly adoption: AdoptionPhase | 'none' }> {
+  const [bootstrap, adoption] = await Promise.all([
+    readLocalItem(localAws, outputs, 'bootstrap'),
+    readLocalItem(localAws, outputs, 'adoption'),
+  ]);
+  return { isCreated: bootstrap?.createdAt !== undefined, adoption: adoption?.phase ?? 'none' };
 }
 
 /**
- * Returns the status once all members serve, or once a wait has reached its limit.
+ * Returns the verdict of the status once all members serve, or once a wait has reached its limit.
  * @param isResized whether this start has changed the number of members
  */
 export async function awaitMembers(
-  read: () => Promise<StatusFacts>,
+  { endpoint, context, credentials }: LocalAws,
+  outputs: Outputs,
   isResized: boolean,
   print: (line: string) => void,
-): Promise<StatusFacts> {
+): Promise<Verdict> {
+  useLocalAws(endpoint, context.region, credentials);
   const deadlines = new Map<Wait, number>();
   for (; ; await sleep(1_000)) {
-    const facts = await read();
-    const wait = decideWait(facts, isResized);
-    if (wait === null) return facts;
+    const { wait, verdict } = await judgeStatus(outputs, isResized);
+    if (wait === null) return verdict;
     if (!deadlines.has(wait)) print(wait);
     const deadline = deadlines.get(wait) ?? performance.now() + limitsMs[wait];
-    if (performance.now() > deadline) return facts;
+    if (performance.now() > deadline) return verdict;
     deadlines.set(wait, deadline);
+  }
+}
+
+/** A status that cannot be read must not stop the members. */
+async function judgeStatus(outputs: Outputs, isResized: boolean): Promise<{ wait: Wait | null; verdict: Verdict }> {
+  try {
+    const facts = await readStatus(outputs, { isBrief: true });
+    // Its warnings would include the names that a local cluster does not advertise.
+    return { wait: decideWait(facts, isResized), verdict: verdictOf(facts, problemsOf(facts), []) };
+  } catch (error) {
+    const problem: Problem = { text: (error as Error).message, heading: 'aws-service-not-answering' };
+    return { wait: 'Waiting for a quorum', verdict: judgeVerdict({ serves: null, voters: [], problems: [problem] }) };
   }
 }
 
