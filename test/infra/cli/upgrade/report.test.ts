@@ -140,7 +140,7 @@ const planWith = (changes: Partial<UpgradePlan>) => ({
 test.each<[Partial<UpgradePlan>, RegExp]>([
   [{}, /^Upgraded: /],
   [{ from: '3.7.4' }, /^Downgraded: /],
-  [{ from: '3.6.18', hops: [plainHop('patch', '3.6.18', '3.6.17')] }, /^Downgraded: /],
+  [{ from: '3.6.17', to: '3.6.16', hops: [plainHop('patch', '3.6.17', '3.6.16')] }, /^Downgraded: /],
   [{ from: '3.6.17', hops: [plainHop('finish', '3.7.4', '3.6.17')] }, /^Downgraded: /],
   [{ from: '3.7.4', hops: [plainHop('rollBack', '3.7.4', '3.6.17')] }, /^Rolled back: /],
   [{ from: '3.6.17', hops: [] }, /^Nothing to do: /],
