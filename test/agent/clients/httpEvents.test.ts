@@ -1,6 +1,7 @@
 /** How a request reacts to each order of the events of its connection. */
 import { EventEmitter } from 'node:events';
 import https from 'node:https';
+import nodeTls from 'node:tls';
 import { expect, test } from '@jest/globals';
 import { type HttpRequest, open } from '../../../agent/clients/http.ts';
 import { replace } from '../../fakes/builtins.ts';
@@ -16,6 +17,8 @@ async function started(more: Partial<HttpRequest> = {}, reusedSocket = false) {
     return outgoing;
   });
   const result = open({ method: 'GET', url: 'https://a/', timeoutMs: 700, ...more });
+  // A request that fails before it is sent must not leave the test waiting.
+  result.catch(sent.reject);
   return { outgoing, deadline, result, options: await sent.promise };
 }
 
@@ -36,11 +39,12 @@ test.each([
 });
 
 test('a new connection neither shares an agent nor resumes a TLS session', async () => {
+  replace(nodeTls, 'createSecureContext', (options: object) => ({ of: options }));
   const tls = { certificate: 'c', key: 'k', authorities: 'a' };
   const agentOf = async (more: Partial<HttpRequest>) => (await started(more)).options.agent;
   const [shared, own] = [await agentOf({ tls }), await agentOf({ tls, newConnection: true })];
   const options = { cert: 'c', key: 'k', ca: 'a', minVersion: 'TLSv1.2' };
-  expect(own).toMatchObject({ keepAlive: false, maxCachedSessions: 0, options });
+  expect(own).toMatchObject({ keepAlive: false, maxCachedSessions: 0, options: { secureContext: { of: options } } });
   expect(await agentOf({ tls })).toBe(shared);
   expect(await agentOf({ tls: { ...tls } })).not.toBe(shared);
 });
