@@ -203,10 +203,14 @@ describe('restore', () => {
     expect(question()).toMatch(/\/a\/b.* Lost .*1 key.* Undo .*--prefix \/a\/ --to 2026-12-17T15:00:00.000Z --put/);
   });
 
-  test('--put still asks if the stack has no dry run', async () => {
-    ending({ status: 'FAILED', error: 'InvalidInput', output: null }, restored({ written: 1, skipped: 0 }));
-    expect((await runCommand('restore --key a --put', 'terminal')).lastLine).toMatch(/^Restored: 1 key/);
-    expect(question()).toMatch(/Lost The current values/);
+  test('--put neither asks nor writes after its dry run has failed', async () => {
+    ending(
+      { status: 'FAILED', error: 'AwsUnavailable', cause: 'S3 is down', output: null },
+      restored({ written: 1, skipped: 0 }),
+    );
+    const { code, text } = await runCommand('restore --key a --put', 'terminal');
+    expect([code, text]).toEqual([1, expect.stringContaining('S3 is down')]);
+    expect(execute).toHaveBeenCalledTimes(1);
   });
 });
 
