@@ -157,7 +157,10 @@ export function createPreflight(scope: Stack, props: PreflightProps): Preflight 
       if (probe === undefined) return;
       // Only the deletion of the preflight lifts the termination protection of a stack whose creation has failed.
       changeOnlyAfter(resource, probe);
-      changeOnlyAfter(probe, ...others);
+      // Each dependency takes 43 bytes of the template. These resources cost nothing, and a rollback leaves none behind.
+      const isHarmless = (one: IConstruct) =>
+        /^AWS::(CloudWatch|IAM|StepFunctions)::/.test(resourceOf(one).cfnResourceType);
+      changeOnlyAfter(probe, ...others.filter((one) => !isHarmless(one)));
     },
   };
 }

@@ -1,6 +1,7 @@
 /** The stack of the cluster in its home region. A cluster in one region has no other stack. */
 
-import { Lazy, type Stack } from 'aws-cdk-lib';
+import { hash } from 'node:crypto';
+import { Lazy, type Stack, Token } from 'aws-cdk-lib';
 import type { CfnBucket } from 'aws-cdk-lib/aws-s3';
 import type { Construct } from 'constructs';
 import type { Monitoring } from '#model/process/monitoring.ts';
@@ -142,7 +143,7 @@ export class ClusterStack extends RegionStack {
       CertificateDays: String(settings.certificateDays),
       CopyRegion: copyRegion ?? 'none',
       ...agentProperties(settings satisfies Pick<Settings, keyof AgentSettings>),
-      Tags: JSON.stringify(settings.tags),
+      Tags: digestOf(JSON.stringify(settings.tags)),
       LogGroupName: metricsLog.logGroupName,
       ...(only && { OnlyMetrics: Lazy.uncachedString({ produce: listMetrics }) }),
       ...(hasClientAlarms(settings) && { ClientAlarms: 'true' }),
@@ -269,4 +270,9 @@ function locateCopy(
   if (copyRegion === undefined) return { variables: {} };
   const bucket = copyName(cluster, copyRegion, stack);
   return { bucket, variables: { COPY_BUCKET: bucket, COPY_REGION: copyRegion } };
+}
+
+/** Returns a short value that changes with the text. The value of a token is only known to the deployment. */
+function digestOf(text: string): string {
+  return Token.isUnresolved(text) ? text : hash('sha256', text);
 }

@@ -60,7 +60,7 @@ export interface SettingsProperties extends AgentProperties {
   readonly TargetGroupArn?: string;
   /** JSON of `DeclaredUsers`. */
   readonly Users?: string;
-  /** JSON. Not part of the item: other tags update the table, and then this resource. */
+  /** Changes with the tags. Not part of the item: other tags update the table, and then this resource. */
   readonly Tags?: string;
   /** `true` or `false`. */
   readonly Auth?: string;
