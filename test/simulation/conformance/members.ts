@@ -8,7 +8,7 @@ import { peerUrl } from '#model/dns/addresses.ts';
 import { buildEtcdArguments, withListenAddress } from '#model/process/arguments.ts';
 import { hiddenAddress } from '../../../infra/local/links/configuration.ts';
 import { startProxies } from '../../../infra/local/links/proxyProcess.ts';
-import { undisturbed } from '../../../infra/local/links/rules.ts';
+import { type Link, undisturbed } from '../../../infra/local/links/rules.ts';
 
 export interface Member {
   readonly name: string;
@@ -32,6 +32,8 @@ export function createMembers(network: string, binaries: Readonly<Record<string,
   const proxies = startProxies(() => {});
   /** The members of the cluster. */
   const listed = new Set<Member>();
+  /** Further links between members, by their names. */
+  const disturbed: Link[] = [];
   let count = 0;
 
   async function connect(): Promise<void> {
@@ -46,7 +48,7 @@ export function createMembers(network: string, binaries: Readonly<Record<string,
       { from: name, to: region },
       { from: region, to: name },
     ]);
-    const links = ends.map((link) => ({ ...undisturbed, ...link, cut: true }));
+    const links = [...ends.map((link) => ({ ...undisturbed, ...link, cut: true })), ...disturbed];
     await proxies.configure({ regions: [{ region, network }], instances, links });
   }
 
@@ -57,6 +59,7 @@ export function createMembers(network: string, binaries: Readonly<Record<string,
 
   return {
     listed,
+    disturbed,
     connect,
     kill,
     next(version: string, isLearner = false): Member {
