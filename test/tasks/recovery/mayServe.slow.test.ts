@@ -14,13 +14,13 @@ beforeEach(async () => {
 
 const plan = (more: object = {}) =>
   handler({ execution, request: { action: 'recover', to: null, confirm: null, stopped: [], dryRun: false, ...more } });
-const failing = (error: string) => ({
+const failing = (error: string, code = 'requestFailed') => ({
   seesNoLeader: undefined,
   address: '10.0.0.1',
   transport: 'tls',
-  health: { verdict: 'converging', reasons: [`a read and write failed: ${error}`] },
+  health: { verdict: 'converging', reasons: [`a read and write failed: ${error}`], codes: [code] },
 });
-const rejected = failing('permission denied (auth is on: ...)');
+const rejected = failing('permission denied (auth is on: ...)', 'authRejected');
 const noteVoters = () => record({ [`log#${one}`]: { lastIndex: 3, voters: all, readAt: now } });
 
 test.each([
