@@ -3,7 +3,7 @@
 import { Duration, RemovalPolicy, Stack } from 'aws-cdk-lib';
 import { Rule, RuleTargetInput, Schedule } from 'aws-cdk-lib/aws-events';
 import { SfnStateMachine } from 'aws-cdk-lib/aws-events-targets';
-import { Role, ServicePrincipal } from 'aws-cdk-lib/aws-iam';
+import { PolicyDocument, PolicyStatement, Role, ServicePrincipal } from 'aws-cdk-lib/aws-iam';
 import type { IFunction } from 'aws-cdk-lib/aws-lambda';
 import { LogGroup, RetentionDays } from 'aws-cdk-lib/aws-logs';
 import { DefinitionBody, type IChainable, LogLevel, QueryLanguage, StateMachine } from 'aws-cdk-lib/aws-stepfunctions';
@@ -197,7 +197,13 @@ function createSchedules(
   { maintenanceWindow }: Settings,
   machines: Pick<Machines, 'TestRestore' | 'Maintenance'>,
 ): void {
-  const role = new Role(scope, 'SchedulesRole', { assumedBy: new ServicePrincipal('events.amazonaws.com') });
+  const resources = [machines.TestRestore.stateMachineArn, machines.Maintenance.stateMachineArn];
+  const statements = [new PolicyStatement({ actions: ['states:StartExecution'], resources })];
+  // The targets' own grant would be one more of the stack's 500 resources, which declared users need.
+  const role = new Role(scope, 'SchedulesRole', {
+    assumedBy: new ServicePrincipal('events.amazonaws.com'),
+    inlinePolicies: { StartMachines: new PolicyDocument({ statements }) },
+  }).withoutPolicyUpdates();
   // The test does not load the members, so the time matters little.
   const schedule = Schedule.cron({ hour: '2', minute: '17' });
   new Rule(scope, 'NightlyRestoreTest', {
