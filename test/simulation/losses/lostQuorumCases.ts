@@ -60,7 +60,8 @@ test.each<[string, keyof typeof losses, string, object, Partial<TestClusterOptio
 
   if (loss === 'dead host') await Promise.all(lost.map((id) => lose(cluster, id)));
   await sleep(minuteMs);
-  await succeeds(cluster.ended(await starterOf('RecoverCluster')(cluster, {})));
+  // Two silent hosts were a quorum, and may have taken writes until they were terminated.
+  await succeeds(cluster.ended(await starterOf('RecoverCluster')(cluster, { confirm: loss === 'dead host' })));
   await until(async () => ((await groupOf(cluster)).suspended.length === 0 ? null : 'a process is suspended'));
 });
 
@@ -116,7 +117,8 @@ test.each<[string, string, object, Partial<TestClusterOptions>]>([
 
   await Promise.all(lost.map((id) => lose(cluster, id)));
   await sleep(minuteMs);
-  await succeeds(cluster.ended(await starterOf('RecoverCluster')(cluster, {})));
+  // The silent members were a quorum, and may have taken writes until they were terminated.
+  await succeeds(cluster.ended(await starterOf('RecoverCluster')(cluster, { confirm: true })));
 });
 
 test('an upgrade continues if a host dies while another member loads its database for minutes', async () => {
