@@ -22,7 +22,7 @@ import type { Allowance } from '#model/reports/logLimit.ts';
 import type { Sight } from '#model/rules/agentTrial.ts';
 import type { DataIds } from '#model/rules/anotherCluster.ts';
 import type { Diagnosis } from '#model/rules/diagnosis.ts';
-import type { DoneIntervention } from '#model/rules/interventions.ts';
+import type { StoredIntervention } from '#model/rules/interventions.ts';
 import type { Position } from '#model/rules/minority.ts';
 import type { CertificateFiles } from '#model/security/transport.ts';
 import type { CausedFailure, Description } from '../protocol.ts';
@@ -66,7 +66,7 @@ export function markersOnRoot(folder: string) {
     /** The last restart of an etcd that was hung or slow. */
     sickRestart: json<SickRestart | null>(folder, 'sick-restart.json'),
     /** The recent restarts and moves of the leadership, for the brakes and the status. */
-    interventions: json<readonly DoneIntervention[]>(folder, 'interventions.json'),
+    interventions: json<readonly StoredIntervention[]>(folder, 'interventions.json'),
     /** The operator's pauses, as last read or requested. */
     pauses: json<Readonly<Partial<Record<'cluster' | 'instance', KnownPause>>>>(folder, 'pauses.json'),
     /** The last process of etcd that has answered. Another one may still be loading its data. */

@@ -7,11 +7,13 @@ import { shortenText } from '#model/reports/shortTexts.ts';
 import {
   type DoneIntervention,
   findBrakeEndMs,
+  fromStored,
   getInterventionRule,
   type Intervention,
   isShared,
   type Move,
   selectRecent,
+  toStored,
 } from '#model/rules/interventions.ts';
 import { hasChecks, type StopPurpose, type StopRequest, whyNotStop } from '#model/rules/stopping.ts';
 import { describeError } from '../../host/errors.ts';
@@ -63,7 +65,8 @@ export function createInterventions(
   { identity, record, pause, clock, log }: PauseAccess & { readonly pause: OperatorPause },
   state: string | null,
 ): Interventions {
-  const own = keptNote(state === null ? null : markersOnRoot(state).interventions, [], log);
+  const note = keptNote(state === null ? null : markersOnRoot(state).interventions, [], log);
+  const listOwn = (): readonly DoneIntervention[] => note.value.map(fromStored);
   let ofOthers: readonly DoneIntervention[] = [];
   const clearedAtMs = new Map<StopPurpose, number>();
   const withheld = new Map<Intervention, Hold & { readonly atMs: number }>();
@@ -87,10 +90,10 @@ export function createInterventions(
   }
 
   async function readDone(intervention: Intervention): Promise<readonly DoneIntervention[]> {
-    if (getInterventionRule(intervention).brake?.of !== 'cluster') return own.value;
+    if (getInterventionRule(intervention).brake?.of !== 'cluster') return listOwn();
     const shared = await readBriefly(record.readMoves());
     ofOthers = shared?.moves.filter(({ instanceId }) => instanceId !== identity.instanceId) ?? ofOthers;
-    return [...own.value, ...ofOthers];
+    return [...listOwn(), ...ofOthers];
   }
 
   async function readHoldByBrake(intervention: Intervention, timesMs?: readonly number[]): Promise<Hold | null> {
@@ -124,7 +127,7 @@ export function createInterventions(
       atMs,
       ...(why !== undefined && { why: shortenText(why, mostWhyBytes) }),
     };
-    own.set(selectRecent([...own.value, done], atMs));
+    note.set(selectRecent([...listOwn(), done], atMs).map(toStored));
     withheld.delete(intervention);
     return done;
   }
@@ -171,7 +174,7 @@ export function createInterventions(
           ...describe(intervention, atMs),
           ...(!isPaused && { brakedUntil: new Date(untilMs).toISOString() }),
         })),
-        recent: selectRecent(own.value, clock.awsMs())
+        recent: selectRecent(listOwn(), clock.awsMs())
           .slice(-mostReported)
           .map(({ intervention, atMs, why }) => ({ ...describe(intervention, atMs), ...(why && { why }) })),
       };

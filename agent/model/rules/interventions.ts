@@ -30,7 +30,28 @@ export interface DoneIntervention {
   readonly why?: string;
 }
 
-/** Item `moves`. Agents of earlier releases neither read nor write it. */
+/** An entry of the agent's file. */
+export interface StoredIntervention extends DoneIntervention {
+  /** The true kind, if `intervention` is only a similar one. */
+  readonly exactly?: Intervention;
+}
+
+/** An agent of 1.4 reads the file after a rollback, and fails on a kind that it does not know. */
+const similarInOneFour: Partial<Record<Intervention, Intervention>> = {
+  unreachedLeader: 'betterLeader',
+  fenced: 'recovery',
+};
+
+export function toStored(done: DoneIntervention): StoredIntervention {
+  const similar = similarInOneFour[done.intervention];
+  return similar === undefined ? done : { ...done, intervention: similar, exactly: done.intervention };
+}
+
+export function fromStored({ exactly, ...done }: StoredIntervention): DoneIntervention {
+  return { ...done, intervention: exactly ?? done.intervention };
+}
+
+/** Item `moves`. */
 export interface MovesRecord {
   readonly cluster: string;
   readonly item: 'moves';

@@ -1,5 +1,7 @@
 /** The pause and the brakes of agents, with their record in the local DynamoDB. */
 
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { paginateScan } from '@aws-sdk/client-dynamodb';
 import { marshall, unmarshall } from '@aws-sdk/util-dynamodb';
 import { expect, test } from '@jest/globals';
@@ -176,4 +178,17 @@ test('moves whose cause follows the leadership count for all agents, and those f
   const { allows } = startAgent('i-3');
   const allowed = [await allows('unexplainedSlowLeader'), await allows('betterLeader'), await allows('slowLeader')];
   expect(allowed).toEqual([false, false, true]);
+});
+
+test('the file has only kinds that an agent of 1.4 knows, and the next agent still reports the true ones', async () => {
+  const { startAgent } = openCluster();
+  const { interventions, state } = startAgent();
+  await interventions.countMove('unreachedLeader', 'a closed port');
+  interventions.admitStop('fenced');
+  const stored = JSON.parse(readFileSync(join(state, 'interventions.json'), 'utf8'));
+  expect(stored).toMatchObject([{ intervention: 'betterLeader' }, { intervention: 'recovery' }]);
+  expect(startAgent('i-1', state).interventions.report().recent).toMatchObject([
+    { does: expect.stringContaining('more voters reach') },
+    { does: expect.stringContaining('thrown away') },
+  ]);
 });
