@@ -3,9 +3,13 @@
  * these services, and an organization may deny access to them.
  */
 import { GetServiceQuotaCommand, ServiceQuotasClient } from '@aws-sdk/client-service-quotas';
-import type { QuotaCode } from '../deploy/decide/deploymentPreflight.ts';
 import { perRegion } from './clients.ts';
 import { onceGranted } from './granted.ts';
+
+export interface QuotaCode {
+  readonly service: string;
+  readonly code: string;
+}
 
 /** An organization's policy may deny access permanently. */
 const grantedWithinMs = 15_000;

@@ -2,8 +2,8 @@
 
 import { buildServiceUrl } from '#model/dns/endpoints.ts';
 import { type IdentityProof, identityRequest, proofHeaders } from '#model/security/callerIdentity.ts';
+import type { CertificateRefusal } from '#model/security/certificates.ts';
 import { describeError } from '../../agent/host/errors.ts';
-import type { CertificateRefusal } from '../certificates/decide/certificateRefusal.ts';
 
 const timeoutMs = 5_000;
 

@@ -13,13 +13,45 @@ import {
   UpdateAutoScalingGroupCommand,
 } from '@aws-sdk/client-auto-scaling';
 import { terminationHook } from '../../agent/protocol.ts';
-import type { DescribedGroup } from '../certificates/decide/certificateInstance.ts';
-import type { Sizes } from '../deploy/decide/groupSizes.ts';
-import type { GroupState } from '../shared/decide/group.ts';
 import { environment } from './environment.ts';
 import { listed } from './pages.ts';
 import { readActiveRegions } from './record.ts';
 import { perMemberRegion } from './silentRegion.ts';
+
+export interface GroupInstance {
+  readonly instanceId: string;
+  readonly zone: string;
+  /** State in Auto Scaling. Only instances that are `InService` and `Healthy` can become members. */
+  readonly lifecycleState: string;
+  readonly health: string;
+}
+
+export interface GroupState {
+  readonly region: string;
+  readonly name: string;
+  readonly minSize: number;
+  readonly maxSize: number;
+  readonly desiredCapacity: number;
+  /** The zones in which it launches. Absent: unknown. */
+  readonly zones?: readonly string[] | undefined;
+  readonly suspendedProcesses: readonly string[];
+  readonly instances: readonly GroupInstance[];
+}
+
+export interface Capacity {
+  readonly least: number;
+  readonly desired: number;
+  readonly most: number;
+}
+
+/** Without `desired`, the group keeps its capacity. */
+export type Sizes = Omit<Capacity, 'desired'> & Partial<Capacity>;
+
+/** A group as described by Auto Scaling. */
+export interface DescribedGroup {
+  readonly tags: Readonly<Record<string, string>>;
+  readonly instanceIds: readonly string[];
+}
 
 const client = perMemberRegion((region) => new AutoScalingClient({ region }));
 

@@ -13,10 +13,41 @@ import {
   paginateDescribeVpcs,
 } from '@aws-sdk/client-ec2';
 import { clusterTag } from '../../agent/protocol.ts';
-import type { NetworkUse, OfferedType, Running } from '../deploy/decide/deploymentPreflight.ts';
-import type { Placed } from '../deploy/decide/placementChange.ts';
 import { listed } from './pages.ts';
 import { perMemberRegion } from './silentRegion.ts';
+
+/** A running instance of the cluster. */
+export interface Placed {
+  readonly instanceId: string;
+  readonly architecture: string;
+  readonly vpcId: string;
+  readonly subnetId: string;
+}
+
+/** What the account has in the region. */
+export interface NetworkUse {
+  /** Elastic IP addresses. */
+  readonly addresses: number;
+  readonly vpcs: number;
+  readonly gatewayEndpoints: number;
+  /** The zone of each NAT gateway. */
+  readonly natZones: readonly string[];
+}
+
+/** An instance type that EC2 offers in the region. */
+export interface OfferedType {
+  readonly name: string;
+  readonly architecture: string;
+  readonly vCpus: number;
+  readonly freeTier: boolean;
+  /** Availability zones that offer it. */
+  readonly zones: readonly string[];
+}
+
+export interface Running {
+  readonly type: string;
+  readonly vCpus: number;
+}
 
 const client = perMemberRegion((region) => new EC2Client({ region }));
 

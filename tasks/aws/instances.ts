@@ -8,13 +8,28 @@ import {
   TerminateInstancesCommand,
 } from '@aws-sdk/client-ec2';
 import { clusterTag } from '../../agent/protocol.ts';
-import type { DescribedInstance } from '../certificates/decide/certificateInstance.ts';
-import type { ClusterInstance } from '../shared/decide/group.ts';
 import { environment } from './environment.ts';
 import { listed } from './pages.ts';
 import { readActiveRegions } from './record.ts';
 import { regions } from './regions.ts';
 import { findInRegions, perMemberRegion } from './silentRegion.ts';
+
+/** An instance of the cluster that is not terminated. */
+export interface ClusterInstance {
+  readonly instanceId: string;
+  readonly region: string;
+  /** `pending`, `running`, `shutting-down`, `stopping` or `stopped`. */
+  readonly state: string;
+}
+
+/** An instance as described by EC2. */
+export interface DescribedInstance {
+  /** `running`, `terminated`, ... */
+  readonly state: string;
+  /** Private IPv4 address. Null if the instance has none, or has terminated. */
+  readonly address: string | null;
+  readonly tags: Readonly<Record<string, string>>;
+}
 
 const client = perMemberRegion((region) => new EC2Client({ region }));
 

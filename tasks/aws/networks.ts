@@ -22,10 +22,48 @@ import {
   type Subnet,
 } from '@aws-sdk/client-ec2';
 import { clusterTag } from '../../agent/protocol.ts';
-import type { PeeringConnection, RegionNetwork, Route, RouteTable } from '../shared/decide/peering.ts';
 import { listed } from './pages.ts';
 import { perMemberRegion } from './silentRegion.ts';
 import type { Tag, TagChange } from './tags.ts';
+
+/** The VPC, the member subnets and the route tables in one region. */
+export interface RegionNetwork {
+  readonly region: string;
+  readonly vpcId: string;
+  /** IPv4 blocks of the whole VPC. */
+  readonly blocks: readonly string[];
+  /** IPv4 blocks of the member subnets that exist. */
+  readonly memberBlocks: readonly string[];
+  /** Route tables of the member subnets. */
+  readonly tables: readonly RouteTable[];
+}
+
+export interface RouteTable {
+  readonly id: string;
+  readonly routes: readonly Route[];
+}
+
+export interface Route {
+  /** IPv4 block. */
+  readonly destination: string;
+  /** `pcx-...`, `nat-...`, `local` and so on. */
+  readonly target: string;
+  /** False if the target no longer exists, which EC2 reports as `blackhole`. */
+  readonly active: boolean;
+}
+
+/** A VPC peering connection between the two VPCs, whichever side requested it. */
+export interface PeeringConnection {
+  readonly id: string;
+  /** VPC id. */
+  readonly requester: string;
+  /** VPC id. */
+  readonly accepter: string;
+  /** Status in EC2: `pending-acceptance`, `active`, `deleted`, ... */
+  readonly status: string;
+  /** Whether the connection has the cluster's tag. */
+  readonly ours: boolean;
+}
 
 const client = perMemberRegion((region) => new EC2Client({ region }));
 const filter = (Name: string, ...Values: string[]): Filter => ({ Name, Values });

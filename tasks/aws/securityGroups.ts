@@ -5,11 +5,31 @@ import {
   paginateDescribeLaunchTemplateVersions,
   paginateDescribeSecurityGroups,
 } from '@aws-sdk/client-ec2';
-import type { MemberSecurityGroups, SecurityRule } from '../regions/decide/securityRules.ts';
 import type { Placement } from './group.ts';
 import { listInstances } from './instances.ts';
 import { listed } from './pages.ts';
 import { perMemberRegion } from './silentRegion.ts';
+
+/** A rule for IPv4 addresses. Rules for security groups or prefix lists do not apply to another region's members. */
+export interface SecurityRule {
+  /** `tcp` or `6`, `udp` and so on. `-1` means all protocols and ports (EC2: IpPermission). */
+  readonly protocol: string;
+  readonly fromPort: number;
+  readonly toPort: number;
+  readonly block: string;
+}
+
+export interface SecurityGroup {
+  readonly id: string;
+  readonly inbound: readonly SecurityRule[];
+  readonly outbound: readonly SecurityRule[];
+}
+
+/** The security groups of a member. A connection is allowed if one of them allows it. */
+export interface MemberSecurityGroups {
+  readonly region: string;
+  readonly groups: readonly SecurityGroup[];
+}
 
 const client = perMemberRegion((region) => new EC2Client({ region }));
 

@@ -6,6 +6,7 @@ import { Fault } from '#model/reports/faults.ts';
 import { firstWithUsers } from '#model/users/declaredUsers.ts';
 import { isOlderMinor } from '#model/versions/versions.ts';
 import { environment } from '../aws/environment.ts';
+import type { GroupInstance } from '../aws/group.ts';
 import { readGroups } from '../aws/group.ts';
 import { privateAddresses } from '../aws/instances.ts';
 import {
@@ -23,7 +24,7 @@ import {
 } from '../aws/record.ts';
 import { regions } from '../aws/regions.ts';
 import type { Handler, Tasks } from '../operations.ts';
-import { type GroupInstance, stayingIds } from '../shared/decide/group.ts';
+import { stayingIds } from '../shared/decide/group.ts';
 import { isAbandoned } from './abandoned.ts';
 import { checkBootstrapInput } from './decide/bootstrapRequest.ts';
 import { searchRegions, toBootstrapMember } from './decide/members.ts';

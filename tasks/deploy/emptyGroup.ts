@@ -1,9 +1,11 @@
 /** Ends the instances of a stack that is being deleted, and fails the deletion while one of their disks is needed. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fallBackTo } from '../../agent/host/errors.ts';
+import type { GroupState } from '../aws/group.ts';
 import { findGroup, setSizes, terminateInstance } from '../aws/group.ts';
 import { listClusterInstancesIn } from '../aws/instances.ts';
-import { type GroupState, isHeld, stayingInstances } from '../shared/decide/group.ts';
+import { isHeld, stayingInstances } from '../shared/decide/group.ts';
 import { releaseUnneeded, warnUnlessDenied } from './releaseInstances.ts';
 
 /** With the retries after a denied call (respond.ts), shorter than the Lambda function's timeout. */

@@ -2,16 +2,17 @@
  * Releases the instances whose disks the record shows to be unnecessary. It needs neither an agent nor a leader, which a
  * failed first deployment and a cluster at capacity 0 lack.
  */
+
 import { isCovered } from '#model/record/dormant.ts';
 import { isGivenUp } from '#model/record/givenUp.ts';
 import { isKept } from '#model/rules/deadHosts.ts';
 import { describeError } from '../../agent/host/errors.ts';
 import { isDenied } from '../aws/granted.ts';
+import type { GroupInstance } from '../aws/group.ts';
 import { completeHook, findGroup, terminateInstance } from '../aws/group.ts';
 import { findInstance } from '../aws/instances.ts';
 import { repeatWhile } from '../aws/passingErrors.ts';
 import { find } from '../aws/record.ts';
-import type { GroupInstance } from '../shared/decide/group.ts';
 
 /** The input of the stack's schedule. */
 export interface ReleaseEvent {

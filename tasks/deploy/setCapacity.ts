@@ -1,8 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fallBackTo } from '../../agent/host/errors.ts';
+import type { Capacity, Sizes } from '../aws/group.ts';
 import { endRetention, lastLaunchFailure, readGroup, setSizes } from '../aws/group.ts';
 import { isBeingDeleted, stackStatus } from '../aws/stacks.ts';
-import { type Capacity, limitsAround, planRollback, type Sizes } from './decide/groupSizes.ts';
+import { limitsAround, planRollback } from './decide/groupSizes.ts';
 import { whyMembersConflict } from './decide/operationConflicts.ts';
 import { emptyGroup } from './emptyGroup.ts';
 import { readGroupInUse } from './operationConflicts.ts';

@@ -3,13 +3,14 @@
 import { preferredNode } from '#model/versions/platforms.ts';
 import { compareVersions } from '#model/versions/versions.ts';
 import { maintenanceSettings, readMemberArch } from '../aws/environment.ts';
+import type { GroupState } from '../aws/group.ts';
 import { readPlacement } from '../aws/group.ts';
 import { describeImages, readNewestImage } from '../aws/images.ts';
 import { listInstances, readScheduledEvents } from '../aws/instances.ts';
 import { listReleases } from '../aws/objects.ts';
 import { homeRegion } from '../aws/regions.ts';
 import type { PreflightFacts } from '../rotation/decide/rotationPreflight.ts';
-import { type GroupState, stayingIds } from '../shared/decide/group.ts';
+import { stayingIds } from '../shared/decide/group.ts';
 import type { MaintainedInstance, MaintenanceFacts } from './decide/facts.ts';
 import { findReleases } from './findReleases.ts';
 import { readLaunchImage } from './launchImage.ts';

@@ -2,12 +2,14 @@
  * Reads the networks between the regions. The subnets are those in which the groups launch instances, which can differ
  * from the settings.
  */
+
+import type { GroupState } from '../aws/group.ts';
 import { readPlacement } from '../aws/group.ts';
 import { vpcsOfZone } from '../aws/hostedZones.ts';
+import type { RegionNetwork } from '../aws/networks.ts';
 import { blocksOf, connectionsBetween, findNetwork } from '../aws/networks.ts';
 import { readSecurity } from '../aws/securityGroups.ts';
-import { type GroupState, stayingIds } from '../shared/decide/group.ts';
-import type { RegionNetwork } from '../shared/decide/peering.ts';
+import { stayingIds } from '../shared/decide/group.ts';
 import type { NetworkFacts } from './decide/networkProblems.ts';
 
 export interface Links {

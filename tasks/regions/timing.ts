@@ -2,13 +2,14 @@
 
 import { Fault } from '#model/reports/faults.ts';
 import { environment } from '../aws/environment.ts';
+import type { GroupState } from '../aws/group.ts';
 import { readGroups } from '../aws/group.ts';
 import { privateAddresses } from '../aws/instances.ts';
 import { putTiming, readBootstrap, readTiming } from '../aws/record.ts';
 import { startCommand } from '../aws/runCommand.ts';
 import type { Handler } from '../operations.ts';
 import { commandId, withRedrives } from '../shared/decide/commandIds.ts';
-import { type GroupState, stayingInstances } from '../shared/decide/group.ts';
+import { stayingInstances } from '../shared/decide/group.ts';
 import { shortenLabel } from '../shared/labels.ts';
 import { failIfLost, unlessLost } from '../shared/lostInstances.ts';
 import { selectMeasuringInstances } from './decide/measuringInstances.ts';

@@ -1,9 +1,10 @@
 import type { RotationRecord } from '#model/record/rotationRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
+import type { GroupState } from '../aws/group.ts';
 import { suspendProcesses } from '../aws/group.ts';
 import { withPauseAsEnd } from '../maintenance/stops.ts';
 import type { Handler } from '../operations.ts';
-import { type GroupState, stayingIds } from '../shared/decide/group.ts';
+import { stayingIds } from '../shared/decide/group.ts';
 import { healthProblems, type MemberReport } from '../shared/decide/memberReports.ts';
 import { whyMembersAreMissing } from '../shared/decide/strength.ts';
 import { noteStep, renewLease } from '../shared/lease.ts';

@@ -1,10 +1,10 @@
 import type { RotationRecord } from '#model/record/rotationRecord.ts';
 import { environment } from '../aws/environment.ts';
+import type { GroupState } from '../aws/group.ts';
 import { readGroup, readGroups, resumeProcesses, setDesiredCapacity, terminateInstance } from '../aws/group.ts';
 import { audit, readLock, readRotation } from '../aws/record.ts';
 import { unlessSilent } from '../aws/silentRegion.ts';
 import type { Handler } from '../operations.ts';
-import type { GroupState } from '../shared/decide/group.ts';
 import { stayingIds } from '../shared/decide/group.ts';
 import { warnOfZones } from '../shared/decide/zones.ts';
 import { renewLease } from '../shared/lease.ts';

@@ -5,12 +5,13 @@ import { Fault } from '#model/reports/faults.ts';
 import { longestSilenceSeconds } from '#model/rules/deadlines.ts';
 import { holdsLock, isEstablishedRegion } from '#model/rules/lockRules.ts';
 import { fallBackTo } from '../../agent/host/errors.ts';
+import type { GroupState } from '../aws/group.ts';
 import { readGroups } from '../aws/group.ts';
 import { audit, readLock, readUpgrade } from '../aws/record.ts';
 import { homeRegion } from '../aws/regions.ts';
 import type { Handler } from '../operations.ts';
 import { explain } from './decide/explanation.ts';
-import { type GroupState, stayingIds } from './decide/group.ts';
+import { stayingIds } from './decide/group.ts';
 import { describeLostQuorum, isMajorityLost, listLeaderless, namesLostQuorum } from './decide/lostQuorum.ts';
 import type { MemberReport } from './decide/memberReports.ts';
 import {

@@ -1,6 +1,7 @@
 import { Fault } from '#model/reports/faults.ts';
+import type { GroupState } from '../aws/group.ts';
 import { judgeClusterHealth } from './decide/clusterHealth.ts';
-import { type GroupState, stayingIds } from './decide/group.ts';
+import { stayingIds } from './decide/group.ts';
 import { seemsQuorumLost } from './decide/lostQuorum.ts';
 import type { MemberReport } from './decide/memberReports.ts';
 import { describeSilent } from './decide/strength.ts';

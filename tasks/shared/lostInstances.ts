@@ -2,10 +2,11 @@
 
 import { Fault } from '#model/reports/faults.ts';
 import { fallBackTo } from '../../agent/host/errors.ts';
+import type { GroupState } from '../aws/group.ts';
 import { readGroups } from '../aws/group.ts';
 import { listInstances } from '../aws/instances.ts';
 import { readLock } from '../aws/record.ts';
-import { type GroupState, stayingIds, stayingInstances } from './decide/group.ts';
+import { stayingIds, stayingInstances } from './decide/group.ts';
 import { withInstances } from './decide/lock.ts';
 import { describeLost, listDeparted, whyPlanIsStale } from './decide/strength.ts';
 import { amendLock } from './lease.ts';

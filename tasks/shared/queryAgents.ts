@@ -1,12 +1,13 @@
 /** Queries the agents of several members at the same time. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describeError } from '../../agent/host/errors.ts';
 import type { Commands } from '../../agent/protocol.ts';
+import type { ClusterInstance } from '../aws/instances.ts';
 import { answerTimeoutMs, sendToAgent } from '../aws/runCommand.ts';
 import { SilentRegion } from '../aws/silentRegion.ts';
 import type { MemberSurvey } from './decide/clusterFacts.ts';
 import type { Problems } from './decide/clusterProblems.ts';
-import type { ClusterInstance } from './decide/group.ts';
 import type { MemberReport } from './decide/memberReports.ts';
 
 /**

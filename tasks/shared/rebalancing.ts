@@ -6,12 +6,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { RotationRecord } from '#model/record/rotationRecord.ts';
 import { holdsLock } from '#model/rules/lockRules.ts';
+import type { GroupState } from '../aws/group.ts';
 import { resumeProcesses, suspendProcesses } from '../aws/group.ts';
 import { namePassingError } from '../aws/passingErrors.ts';
 import { readActiveRegions, readLock, replaceLock } from '../aws/record.ts';
 import { homeRegion } from '../aws/regions.ts';
 import type { Handler } from '../operations.ts';
-import type { GroupState } from './decide/group.ts';
 import { renewLease } from './lease.ts';
 import { writeOwnRecord } from './operationRecord.ts';
 import type { LockHolder } from './tasks.ts';

@@ -1,13 +1,14 @@
 /** Reads the members for a halt, with the facts that `status` has too. */
 
 import { fallBackTo } from '../../agent/host/errors.ts';
+import type { GroupState } from '../aws/group.ts';
 import { readGroup } from '../aws/group.ts';
 import { listClusterInstancesIn } from '../aws/instances.ts';
 import { readActiveRegions, readSettings } from '../aws/record.ts';
 import { noteRegionOf } from '../aws/runCommand.ts';
 import { unlessSilent } from '../aws/silentRegion.ts';
 import type { SeenCluster, SeenInstance, SilentPlace } from './decide/clusterPicture.ts';
-import { type GroupState, isHeld, stayingIds } from './decide/group.ts';
+import { isHeld, stayingIds } from './decide/group.ts';
 import type { MemberReport } from './decide/memberReports.ts';
 import { findSilence, findSilentService } from './decide/silence.ts';
 import type { HaltFacts } from './decide/wayOut.ts';

@@ -3,9 +3,10 @@
  * sizes of the template (CloudFormation guide: UpdatePolicy attribute; github.com/aws/aws-cdk/pull/5507). That would
  * start a cluster that is switched off, undo a migration, or terminate an instance during a rotation.
  */
+
 import { type CfnCustomResource, Fn, Stack } from 'aws-cdk-lib';
 import type { AutoScalingGroup, CfnAutoScalingGroup } from 'aws-cdk-lib/aws-autoscaling';
-import type { Capacity } from '../../../tasks/deploy/decide/groupSizes.ts';
+import type { Capacity } from '../../../tasks/aws/group.ts';
 import { joined, ofGroups, onAnything, type Resources } from '../operations/grants.ts';
 import type { CustomResources } from './customResources.ts';
 

@@ -1,10 +1,11 @@
 /** The resources of the cluster in each region: Run Command documents, role and Auto Scaling group. */
+
 import { Stack } from 'aws-cdk-lib';
 import type { AutoScalingGroup } from 'aws-cdk-lib/aws-autoscaling';
 import { PolicyStatement, type Role } from 'aws-cdk-lib/aws-iam';
 import type { CfnDocument } from 'aws-cdk-lib/aws-ssm';
 import { oldNameTypes } from '#model/dns/oldNames.ts';
-import type { Capacity } from '../../../tasks/deploy/decide/groupSizes.ts';
+import type { Capacity } from '../../../tasks/aws/group.ts';
 import { mostMembers } from '../../../tasks/regions/decide/regionLayout.ts';
 import { type CapacityProps, setCapacity } from '../customResources/capacity.ts';
 import type { AgentRelease } from '../customResources/deployment.ts';

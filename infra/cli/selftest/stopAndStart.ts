@@ -1,11 +1,12 @@
 /** The step that stops all instances, as a scheduler does at night, and starts them again after their hooks. */
+
 import { AutoScalingClient, CompleteLifecycleActionCommand } from '@aws-sdk/client-auto-scaling';
 import { EC2Client, StartInstancesCommand, StopInstancesCommand } from '@aws-sdk/client-ec2';
 import { isKept } from '#model/rules/deadHosts.ts';
 import { terminationHook } from '../../../agent/protocol.ts';
 import { readGroups } from '../../../tasks/aws/group.ts';
+import type { ClusterInstance } from '../../../tasks/aws/instances.ts';
 import { clusterInstances } from '../../../tasks/aws/instances.ts';
-import type { ClusterInstance } from '../../../tasks/shared/decide/group.ts';
 import { patient } from './account.ts';
 import { awaitHealthy, type Cluster } from './cluster.ts';
 import { expectIntact, expectKeys, newKeys, writeKeys } from './keys.ts';

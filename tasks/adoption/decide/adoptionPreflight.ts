@@ -1,10 +1,12 @@
 /** Finds everything that prevents an adoption. Pure. */
+
 import { areSecure, clientPort, peerPort } from '#model/dns/addresses.ts';
 import type { Flags } from '#model/process/flags.ts';
 import { type AdoptSetting, isInstanceId, type LegacyNames } from '#model/record/adoption.ts';
 import { oldLockKeys, parseLockedAtMs } from '#model/rules/adoptionSteps.ts';
 import type { MeasuredValues, OldClusterSurvey } from '../../../agent/protocol.ts';
-import { admits, type MemberSecurityGroups } from '../../regions/decide/securityRules.ts';
+import type { MemberSecurityGroups } from '../../aws/securityGroups.ts';
+import { admits } from '../../regions/decide/securityRules.ts';
 import type { Problems } from '../../shared/decide/clusterProblems.ts';
 import type { AdoptionRequest } from '../tasks.ts';
 import { describeFailedConnections } from './connections.ts';

@@ -6,7 +6,7 @@ import { areSecure, stripPort } from '#model/dns/addresses.ts';
 import { getMinorFacts } from '#model/versions/minors.ts';
 import { compareVersions, parseMinor } from '#model/versions/versions.ts';
 import type { OldClusterSurvey, SurveyedMember } from '../../../agent/protocol.ts';
-import type { GroupState } from '../../shared/decide/group.ts';
+import type { GroupState } from '../../aws/group.ts';
 
 type Members = readonly SurveyedMember[];
 

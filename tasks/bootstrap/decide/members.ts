@@ -1,7 +1,8 @@
 /** Chooses the members of a new cluster from the instances in service. Pure. */
+
 import { clientUrl, peerUrl } from '#model/dns/addresses.ts';
 import type { BootstrapMember } from '#model/record/record.ts';
-import type { GroupInstance } from '../../shared/decide/group.ts';
+import type { GroupInstance } from '../../aws/group.ts';
 
 export interface Search {
   readonly verdict: 'ready' | 'waiting';

@@ -1,20 +1,8 @@
 /** Checks with EC2 and Auto Scaling data whether the caller is an instance of the cluster. Pure. */
+
+import type { DescribedGroup } from '../../aws/group.ts';
+import type { DescribedInstance } from '../../aws/instances.ts';
 import type { CertificateRefusal } from './certificateRefusal.ts';
-
-/** An instance as described by EC2. */
-export interface DescribedInstance {
-  /** `running`, `terminated`, ... */
-  readonly state: string;
-  /** Private IPv4 address. Null if the instance has none, or has terminated. */
-  readonly address: string | null;
-  readonly tags: Readonly<Record<string, string>>;
-}
-
-/** A group as described by Auto Scaling. */
-export interface DescribedGroup {
-  readonly tags: Readonly<Record<string, string>>;
-  readonly instanceIds: readonly string[];
-}
 
 export type Standing = { readonly address: string } | CertificateRefusal;
 

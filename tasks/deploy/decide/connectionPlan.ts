@@ -2,16 +2,9 @@
  * Plans the connection of two regions: one peering connection, routes in both directions, and the hosted zone in both
  * VPCs. Pure.
  */
+import type { PeeringConnection, RegionNetwork, RouteTable } from '../../aws/networks.ts';
 import { overlap } from '../../input/ipv4Blocks.ts';
-import {
-  liveStatuses,
-  type PeeringCall,
-  type PeeringConnection,
-  type PeeringFacts,
-  type PeeringPlan,
-  type RegionNetwork,
-  type RouteTable,
-} from '../../shared/decide/peering.ts';
+import { liveStatuses, type PeeringCall, type PeeringFacts, type PeeringPlan } from '../../shared/decide/peering.ts';
 
 /** IPv4 blocks of the member subnets in the previous deployment. */
 export interface FormerBlocks {

@@ -1,15 +1,8 @@
 /** Checks whether a region's stack can be deployed, and chooses its instance type and zones. Pure. */
-import { type SharedVpc, whySharedVpcIsUnfit } from './sharedVpc.ts';
 
-/** An instance type that EC2 offers in the region. */
-export interface OfferedType {
-  readonly name: string;
-  readonly architecture: string;
-  readonly vCpus: number;
-  readonly freeTier: boolean;
-  /** Availability zones that offer it. */
-  readonly zones: readonly string[];
-}
+import type { QuotaCode } from '../../aws/account.ts';
+import type { NetworkUse, OfferedType, Running } from '../../aws/instanceTypes.ts';
+import { type SharedVpc, whySharedVpcIsUnfit } from './sharedVpc.ts';
 
 export interface DeploymentFacts {
   readonly cluster: string;
@@ -45,24 +38,9 @@ export interface DeploymentFacts {
   readonly sharedVpc: SharedVpc | null;
 }
 
-/** What the account has in the region. */
-export interface NetworkUse {
-  /** Elastic IP addresses. */
-  readonly addresses: number;
-  readonly vpcs: number;
-  readonly gatewayEndpoints: number;
-  /** The zone of each NAT gateway. */
-  readonly natZones: readonly string[];
-}
-
 interface Demand {
   readonly inUse: number;
   readonly needed: number;
-}
-
-export interface QuotaCode {
-  readonly service: string;
-  readonly code: string;
 }
 
 /** Quotas that a first deployment may exceed. */
@@ -78,11 +56,6 @@ export const quotaCodes = {
   /** "Gateway VPC endpoints per Region" */
   gatewayEndpoints: { service: 'vpc', code: 'L-1B52E74A' },
 } as const satisfies Readonly<Record<string, QuotaCode>>;
-
-export interface Running {
-  readonly type: string;
-  readonly vCpus: number;
-}
 
 export interface Choice {
   readonly instanceType: string;

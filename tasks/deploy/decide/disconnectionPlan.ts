@@ -1,12 +1,6 @@
 /** Plans the disconnection of two regions. Pure. */
-import {
-  liveStatuses,
-  type PeeringCall,
-  type PeeringConnection,
-  type PeeringFacts,
-  type PeeringPlan,
-  type RegionNetwork,
-} from '../../shared/decide/peering.ts';
+import type { PeeringConnection, RegionNetwork } from '../../aws/networks.ts';
+import { liveStatuses, type PeeringCall, type PeeringFacts, type PeeringPlan } from '../../shared/decide/peering.ts';
 
 /**
  * Returns the remaining calls. The plan is empty once the regions are disconnected. Connections without the cluster's

@@ -1,14 +1,6 @@
 /** Decides the sizes of a region's group after a deployment. Pure. */
+import type { Capacity, Sizes } from '../../aws/group.ts';
 import type { GroupInUse } from './operationConflicts.ts';
-
-export interface Capacity {
-  readonly least: number;
-  readonly desired: number;
-  readonly most: number;
-}
-
-/** Without `desired`, the group keeps its capacity. */
-export type Sizes = Omit<Capacity, 'desired'> & Partial<Capacity>;
 
 /**
  * Returns the limits of a group whose capacity stays. Operators and operations may have moved it beyond the limits of

@@ -1,4 +1,5 @@
 /** Refuses deployments that would change the network or the architecture of running instances. Pure. */
+import type { Placed } from '../../aws/instanceTypes.ts';
 import { findEnclosingBlock } from '../../input/ipv4Blocks.ts';
 
 /** What a template says about the instances of a region. An absent field is unknown. */
@@ -12,14 +13,6 @@ export interface Placement {
   readonly cidr?: string | undefined;
   readonly zones?: string | undefined;
   readonly hasNat?: boolean | undefined;
-}
-
-/** A running instance of the cluster. */
-export interface Placed {
-  readonly instanceId: string;
-  readonly architecture: string;
-  readonly vpcId: string;
-  readonly subnetId: string;
 }
 
 /** @param properties of the preflight's resource */

@@ -1,10 +1,11 @@
 /** Checks whether a cluster can afford a failure now, and finds all reasons against it. Pure. */
+
 import type { BackupRecord } from '#model/data/backups.ts';
 import type { RaftTiming } from '#model/process/timing.ts';
 import { type Failure, leastDrillMembers } from '#model/rules/drill.ts';
+import type { GroupState } from '../../aws/group.ts';
 import { type ClusterFacts, toReports } from '../../shared/decide/clusterFacts.ts';
 import { linkProblems, operationProblems, type Problems } from '../../shared/decide/clusterProblems.ts';
-import type { GroupState } from '../../shared/decide/group.ts';
 import { findLeader, type MemberReport } from '../../shared/decide/memberReports.ts';
 
 export interface DrillFacts extends ClusterFacts {

@@ -1,5 +1,5 @@
 /** Chooses what Maintenance does next. Pure. */
-import type { GroupState } from '../../shared/decide/group.ts';
+import type { GroupState } from '../../aws/group.ts';
 import { type DrainFacts, warnOfExposedRegions } from '../../shared/decide/regionExposure.ts';
 import type { Job, NextStep, Run } from '../tasks.ts';
 import { type MaintainedInstance, type MaintenanceFacts, newestPatch, patchWaitMs } from './facts.ts';

@@ -1,8 +1,9 @@
 /** Finds the instances and members that may have data of the cluster. */
+
 import { readGroups } from '../../aws/group.ts';
+import type { ClusterInstance } from '../../aws/instances.ts';
 import { clusterInstances } from '../../aws/instances.ts';
 import { read, readMembershipTurn } from '../../aws/record.ts';
-import type { ClusterInstance } from '../../shared/decide/group.ts';
 import type { MemberReport } from '../../shared/decide/memberReports.ts';
 import { describeRunning, retryTransientProblems } from '../../shared/queryAgents.ts';
 import { describeSilentInstances } from '../decide/recoveryPlan.ts';

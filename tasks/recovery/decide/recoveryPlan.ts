@@ -8,7 +8,7 @@ import type { LogEnd } from '#model/record/logEnd.ts';
 import type { RecoveringRecord, RestorePoint, StoredMemberData } from '#model/record/recoveryRecord.ts';
 import { reachesFurther } from '#model/rules/recovery.ts';
 import { volumeFaultHeading } from '#model/rules/volumeFault.ts';
-import type { ClusterInstance } from '../../shared/decide/group.ts';
+import type { ClusterInstance } from '../../aws/instances.ts';
 import type { MemberReport } from '../../shared/decide/memberReports.ts';
 import type { CheckedRecovery, RecoveryPlan } from '../tasks.ts';
 import type { ArchivedState } from './archivedState.ts';

@@ -1,5 +1,5 @@
 /** Says what the clients of a cluster in three regions need, whose endpoints then lead to other regions too. Pure. */
-import type { RegionNetwork } from '../../shared/decide/peering.ts';
+import type { RegionNetwork } from '../../aws/networks.ts';
 import { listInWords } from './summaries.ts';
 
 /**

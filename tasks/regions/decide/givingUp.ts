@@ -1,11 +1,11 @@
 /** The decisions of a region change that gives up a region. Pure. */
 
 import type { RegionChangeRecord } from '#model/record/record.ts';
+import type { GroupState } from '../../aws/group.ts';
 import { findUnrestoredRotation } from '../../rotation/decide/rotationRecord.ts';
 import { type ClusterFacts, toReports } from '../../shared/decide/clusterFacts.ts';
 import { toSeenCluster } from '../../shared/decide/clusterPicture.ts';
 import type { Problems } from '../../shared/decide/clusterProblems.ts';
-import type { GroupState } from '../../shared/decide/group.ts';
 import { lockProblems } from '../../shared/decide/lock.ts';
 import { foreignProblems, healthProblems, type MemberReport } from '../../shared/decide/memberReports.ts';
 import { whyRegionIsNeeded } from '../../shared/decide/silence.ts';

@@ -1,13 +1,10 @@
 /** Finds the network problems between the members of two regions. Pure. */
+
+import type { PeeringConnection, RegionNetwork } from '../../aws/networks.ts';
+import type { MemberSecurityGroups } from '../../aws/securityGroups.ts';
 import { connectionPlan } from '../../deploy/decide/connectionPlan.ts';
-import {
-  liveStatuses,
-  type PeeringCall,
-  type PeeringConnection,
-  type PeeringFacts,
-  type RegionNetwork,
-} from '../../shared/decide/peering.ts';
-import { type MemberSecurityGroups, securityProblems } from './securityRules.ts';
+import { liveStatuses, type PeeringCall, type PeeringFacts } from '../../shared/decide/peering.ts';
+import { securityProblems } from './securityRules.ts';
 
 export interface NetworkFacts {
   /** In the order of the settings. `peering` calls the first one `home`, also if it is not the home region. */

@@ -2,8 +2,9 @@
 
 import { defaultTiming } from '#model/process/timing.ts';
 import type { RegionChangeRecord } from '#model/record/record.ts';
+import type { GroupState } from '../../aws/group.ts';
 import { toReports } from '../../shared/decide/clusterFacts.ts';
-import { type GroupState, stayingIds } from '../../shared/decide/group.ts';
+import { stayingIds } from '../../shared/decide/group.ts';
 import { listedNames } from '../../shared/decide/memberReports.ts';
 import type { CheckedRegionChange, RegionChangePlan, RegionMembers } from '../tasks.ts';
 import { buildLayout, describeLosses, listCounts, selectUsed, whyLayoutIsRefused } from './regionLayout.ts';

@@ -1,7 +1,8 @@
 /** Numbers of members in the regions, and the moves from one layout to another. Pure. */
+
 import { judgeLayout, judgeRegionLosses, spreadEvenly } from '#model/rules/layout.ts';
 import { quorum } from '#model/rules/membership.ts';
-import type { GroupState } from '../../shared/decide/group.ts';
+import type { GroupState } from '../../aws/group.ts';
 import type { Layout, RegionChangePlan, RegionMembers } from '../tasks.ts';
 
 /** Maximum number of members in all regions, as etcd recommends (FAQ: "What is maximum cluster size?"). */

@@ -2,8 +2,10 @@
  * Chooses the next move of MultiregionMigration from the current state, so that a new execution can continue after a
  * crash. Pure.
  */
+
 import type { OperationStep, RegionChangeRecord } from '#model/record/record.ts';
-import { type GroupState, stayingIds, stayingInstances } from '../../shared/decide/group.ts';
+import type { GroupState } from '../../aws/group.ts';
+import { stayingIds, stayingInstances } from '../../shared/decide/group.ts';
 import {
   findLeader,
   foreignProblems,

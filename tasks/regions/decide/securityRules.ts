@@ -1,27 +1,8 @@
 /** Checks the security groups between the members of two regions. Pure. */
+
 import { clientPort, peerPort } from '#model/dns/addresses.ts';
+import type { MemberSecurityGroups, SecurityRule } from '../../aws/securityGroups.ts';
 import { isCovered } from '../../input/ipv4Blocks.ts';
-
-/** A rule for IPv4 addresses. Rules for security groups or prefix lists do not apply to another region's members. */
-export interface SecurityRule {
-  /** `tcp` or `6`, `udp` and so on. `-1` means all protocols and ports (EC2: IpPermission). */
-  readonly protocol: string;
-  readonly fromPort: number;
-  readonly toPort: number;
-  readonly block: string;
-}
-
-export interface SecurityGroup {
-  readonly id: string;
-  readonly inbound: readonly SecurityRule[];
-  readonly outbound: readonly SecurityRule[];
-}
-
-/** The security groups of a member. A connection is allowed if one of them allows it. */
-export interface MemberSecurityGroups {
-  readonly region: string;
-  readonly groups: readonly SecurityGroup[];
-}
 
 const ports = [clientPort, peerPort] as const;
 

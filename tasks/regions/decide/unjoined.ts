@@ -2,8 +2,10 @@
  * Finds instances that a region change launched and that never joined. They are terminated by name, because Auto
  * Scaling would choose itself. Pure.
  */
+
 import type { RegionChangeRecord } from '#model/record/record.ts';
-import { type GroupState, stayingInstances } from '../../shared/decide/group.ts';
+import type { GroupState } from '../../aws/group.ts';
+import { stayingInstances } from '../../shared/decide/group.ts';
 import { countMembersAt, sumMembers } from './regionLayout.ts';
 
 export type SizedGroup = Pick<GroupState, 'region' | 'desiredCapacity' | 'instances'>;

@@ -4,7 +4,8 @@
  */
 
 import type { CurrentReplacement, RotationRecord } from '#model/record/rotationRecord.ts';
-import { type GroupState, stayingIds } from '../../shared/decide/group.ts';
+import type { GroupState } from '../../aws/group.ts';
+import { stayingIds } from '../../shared/decide/group.ts';
 import { isUnbalanced, sortByFullestZone } from '../../shared/decide/zones.ts';
 import { listRemainingInstances } from './rotationRecord.ts';
 

@@ -1,8 +1,10 @@
 /**
  * Order of the groups in a rotation of several regions. Each group is restored before the next one is changed. Pure.
  */
+
 import type { RotationRecord } from '#model/record/rotationRecord.ts';
-import { type GroupState, stayingIds } from '../../shared/decide/group.ts';
+import type { GroupState } from '../../aws/group.ts';
+import { stayingIds } from '../../shared/decide/group.ts';
 import { listProcessesToSuspend, listRemainingInstances, listSettledInstances } from './rotationRecord.ts';
 
 /**

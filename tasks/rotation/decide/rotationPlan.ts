@@ -2,7 +2,8 @@
 
 import { isOfHolder } from '#model/record/lockHolder.ts';
 import type { RotationRecord } from '#model/record/rotationRecord.ts';
-import { clampCapacity, type GroupState } from '../../shared/decide/group.ts';
+import type { GroupState } from '../../aws/group.ts';
+import { clampCapacity } from '../../shared/decide/group.ts';
 import { findLeader } from '../../shared/decide/memberReports.ts';
 import { type DrainFacts, warnOfExposedRegions } from '../../shared/decide/regionExposure.ts';
 import type { CheckedRotation, RotationPlan } from '../tasks.ts';

@@ -3,8 +3,9 @@
 import type { LockRecord } from '#model/record/record.ts';
 import type { RotationRecord } from '#model/record/rotationRecord.ts';
 import { getMinorFacts } from '#model/versions/minors.ts';
+import type { GroupState } from '../../aws/group.ts';
 import type { Problems } from '../../shared/decide/clusterProblems.ts';
-import { clampCapacity, type GroupState, instanceProblems, stayingInstances } from '../../shared/decide/group.ts';
+import { clampCapacity, instanceProblems, stayingInstances } from '../../shared/decide/group.ts';
 import { lockProblems } from '../../shared/decide/lock.ts';
 import { dataProblems, healthProblems, listProblems, type MemberReport } from '../../shared/decide/memberReports.ts';
 import { findRotatedGroup } from './rotatedGroups.ts';

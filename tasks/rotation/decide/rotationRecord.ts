@@ -1,7 +1,8 @@
 /** The record of RotateInstances, and the state of the group that follows from it. Pure. */
 
 import type { CurrentReplacement, RotationRecord } from '#model/record/rotationRecord.ts';
-import { clampCapacity, type GroupState, stayingIds } from '../../shared/decide/group.ts';
+import type { GroupState } from '../../aws/group.ts';
+import { clampCapacity, stayingIds } from '../../shared/decide/group.ts';
 import { sortByFullestZone } from '../../shared/decide/zones.ts';
 import type { CheckedRotation } from '../tasks.ts';
 

@@ -1,7 +1,8 @@
 /** Chooses the next instance of a rotation. Pure. */
 
 import type { RotationRecord } from '#model/record/rotationRecord.ts';
-import { type GroupState, stayingIds } from '../../shared/decide/group.ts';
+import type { GroupState } from '../../aws/group.ts';
+import { stayingIds } from '../../shared/decide/group.ts';
 import { findLeader, listedNames, type MemberReport } from '../../shared/decide/memberReports.ts';
 import { countInZoneOf } from '../../shared/decide/zones.ts';
 import { withBalancing } from './balancing.ts';

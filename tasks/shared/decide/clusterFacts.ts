@@ -1,8 +1,9 @@
 /** The state of a cluster before an operation. Pure. */
+
 import type { BootstrapRecord, LockRecord, UpgradeRecord } from '#model/record/record.ts';
 import type { RotationRecord } from '#model/record/rotationRecord.ts';
 import type { Survey } from '../../../agent/protocol.ts';
-import type { GroupState } from './group.ts';
+import type { GroupState } from '../../aws/group.ts';
 import { findLeader, type MemberReport } from './memberReports.ts';
 
 export interface MemberSurvey {

@@ -1,6 +1,7 @@
 /** Judges the cluster between two steps of an operation. Pure. */
+import type { GroupState } from '../../aws/group.ts';
 import type { HealthyMember } from '../tasks.ts';
-import { type GroupState, stayingIds } from './group.ts';
+import { stayingIds } from './group.ts';
 import { findLeader, healthProblems, listVoters, type MemberReport } from './memberReports.ts';
 
 export interface ClusterHealth {

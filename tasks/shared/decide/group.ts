@@ -1,25 +1,7 @@
 /** State of an Auto Scaling group. Pure. */
+
 import { isKept } from '#model/rules/deadHosts.ts';
-
-export interface GroupInstance {
-  readonly instanceId: string;
-  readonly zone: string;
-  /** State in Auto Scaling. Only instances that are `InService` and `Healthy` can become members. */
-  readonly lifecycleState: string;
-  readonly health: string;
-}
-
-export interface GroupState {
-  readonly region: string;
-  readonly name: string;
-  readonly minSize: number;
-  readonly maxSize: number;
-  readonly desiredCapacity: number;
-  /** The zones in which it launches. Absent: unknown. */
-  readonly zones?: readonly string[] | undefined;
-  readonly suspendedProcesses: readonly string[];
-  readonly instances: readonly GroupInstance[];
-}
+import type { GroupInstance, GroupState } from '../../aws/group.ts';
 
 /** Returns the instances of all regions that are not terminating. */
 export function listStayingInAllGroups(groups: readonly Pick<GroupState, 'instances'>[]): readonly GroupInstance[] {
@@ -71,12 +53,4 @@ export function instanceProblems(instances: readonly GroupInstance[]): readonly 
   return instances
     .filter(({ lifecycleState, health }) => lifecycleState !== 'InService' || health.toLowerCase() !== 'healthy')
     .map((one) => `${one.instanceId} is ${one.lifecycleState}, ${one.health} in the Auto Scaling group`);
-}
-
-/** An instance of the cluster that is not terminated. */
-export interface ClusterInstance {
-  readonly instanceId: string;
-  readonly region: string;
-  /** `pending`, `running`, `shutting-down`, `stopping` or `stopped`. */
-  readonly state: string;
 }

@@ -1,43 +1,6 @@
 /** Networks of two regions and the plan to connect or disconnect them. Pure. */
 
-/** The VPC, the member subnets and the route tables in one region. */
-export interface RegionNetwork {
-  readonly region: string;
-  readonly vpcId: string;
-  /** IPv4 blocks of the whole VPC. */
-  readonly blocks: readonly string[];
-  /** IPv4 blocks of the member subnets that exist. */
-  readonly memberBlocks: readonly string[];
-  /** Route tables of the member subnets. */
-  readonly tables: readonly RouteTable[];
-}
-
-export interface RouteTable {
-  readonly id: string;
-  readonly routes: readonly Route[];
-}
-
-export interface Route {
-  /** IPv4 block. */
-  readonly destination: string;
-  /** `pcx-...`, `nat-...`, `local` and so on. */
-  readonly target: string;
-  /** False if the target no longer exists, which EC2 reports as `blackhole`. */
-  readonly active: boolean;
-}
-
-/** A VPC peering connection between the two VPCs, whichever side requested it. */
-export interface PeeringConnection {
-  readonly id: string;
-  /** VPC id. */
-  readonly requester: string;
-  /** VPC id. */
-  readonly accepter: string;
-  /** Status in EC2: `pending-acceptance`, `active`, `deleted`, ... */
-  readonly status: string;
-  /** Whether the connection has the cluster's tag. */
-  readonly ours: boolean;
-}
+import type { PeeringConnection, RegionNetwork } from '../../aws/networks.ts';
 
 export interface PeeringFacts {
   /** Null if the VPC does not exist. */

@@ -4,9 +4,10 @@ import type { LockRecord, UpgradeRecord } from '#model/record/record.ts';
 import type { FaultName } from '#model/reports/faults.ts';
 import { mostReplans } from '#model/rules/deadlines.ts';
 import { compareVersions } from '#model/versions/versions.ts';
+import type { GroupState } from '../../aws/group.ts';
 import type { Explanation, Loss } from '../tasks.ts';
 import { namesStop } from './explanation.ts';
-import { capacityProblems, type GroupState, instanceProblems, listStayingInAllGroups, stayingIds } from './group.ts';
+import { capacityProblems, instanceProblems, listStayingInAllGroups, stayingIds } from './group.ts';
 import {
   foreignNames,
   healthProblems,

@@ -1,7 +1,8 @@
 /** Judges how a group's instances are spread over its zones. Pure. */
 
 import { describeCriticalZone, judgeLayout } from '#model/rules/layout.ts';
-import { type GroupState, listStayingInAllGroups, stayingInstances } from './group.ts';
+import type { GroupState } from '../../aws/group.ts';
+import { listStayingInAllGroups, stayingInstances } from './group.ts';
 
 function countInZone(group: GroupState, zone: string | undefined): number {
   return stayingInstances(group).filter((instance) => instance.zone === zone).length;

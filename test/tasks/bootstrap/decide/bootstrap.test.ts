@@ -2,6 +2,7 @@ import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import type { BootstrapRecord } from '#model/record/record.ts';
 import type { LedgerEntry } from '../../../../agent/protocol.ts';
+import type { GroupInstance } from '../../../../tasks/aws/group.ts';
 import { type FormedMemberReport, judgeAgreement } from '../../../../tasks/bootstrap/decide/agreement.ts';
 import { checkBootstrapInput } from '../../../../tasks/bootstrap/decide/bootstrapRequest.ts';
 import { deriveCommandState } from '../../../../tasks/bootstrap/decide/commandState.ts';
@@ -9,7 +10,6 @@ import { searchInstances, searchRegions, toBootstrapMember } from '../../../../t
 import { deriveRecordState, listMissingMembers } from '../../../../tasks/bootstrap/decide/recordState.ts';
 import { commandId } from '../../../../tasks/shared/decide/commandIds.ts';
 import { explain } from '../../../../tasks/shared/decide/explanation.ts';
-import type { GroupInstance } from '../../../../tasks/shared/decide/group.ts';
 import { forAll } from '../../../forAll.ts';
 
 const instance = fc.record({

@@ -1,16 +1,14 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { certificateUses } from '#model/security/certificates.ts';
+import type { DescribedGroup } from '../../../../tasks/aws/group.ts';
+import type { DescribedInstance } from '../../../../tasks/aws/instances.ts';
 import {
   authorityContents,
   buildInstanceContents,
   isLongEnough,
 } from '../../../../tasks/certificates/decide/certificateContents.ts';
-import {
-  type DescribedGroup,
-  type DescribedInstance,
-  judgeInstance,
-} from '../../../../tasks/certificates/decide/certificateInstance.ts';
+import { judgeInstance } from '../../../../tasks/certificates/decide/certificateInstance.ts';
 import { forAll } from '../../../forAll.ts';
 
 const id = 'i-0123456789abcdef0';

@@ -1,9 +1,8 @@
 import { expect, test } from '@jest/globals';
+import type { NetworkUse, OfferedType } from '../../../../tasks/aws/instanceTypes.ts';
 import {
   type DeploymentFacts,
   judgeDeployment,
-  type NetworkUse,
-  type OfferedType,
   restoredChoice,
 } from '../../../../tasks/deploy/decide/deploymentPreflight.ts';
 

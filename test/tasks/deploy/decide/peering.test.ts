@@ -2,16 +2,14 @@
 
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
+import type { PeeringConnection, RegionNetwork, Route } from '../../../../tasks/aws/networks.ts';
 import { connectionPlan } from '../../../../tasks/deploy/decide/connectionPlan.ts';
 import { disconnectionPlan } from '../../../../tasks/deploy/decide/disconnectionPlan.ts';
 import {
   liveStatuses,
   type PeeringCall,
-  type PeeringConnection,
   type PeeringFacts,
   type PeeringPlan,
-  type RegionNetwork,
-  type Route,
 } from '../../../../tasks/shared/decide/peering.ts';
 import { forMany } from '../../../forAll.ts';
 

@@ -2,9 +2,9 @@
 
 import fc from 'fast-check';
 import type { RegionChangeRecord } from '#model/record/record.ts';
+import type { GroupState } from '../../../../tasks/aws/group.ts';
 import { whyLayoutIsRefused } from '../../../../tasks/regions/decide/regionLayout.ts';
 import type { RegionMembers } from '../../../../tasks/regions/tasks.ts';
-import type { GroupState } from '../../../../tasks/shared/decide/group.ts';
 import { groupOf, instance } from '../../rotation/decide/rotationFacts.ts';
 
 const zones = ['a', 'b', 'c'];

@@ -2,8 +2,9 @@
 
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
+import type { SecurityRule } from '../../../../tasks/aws/securityGroups.ts';
 import { isCovered } from '../../../../tasks/input/ipv4Blocks.ts';
-import { admits, type SecurityRule, securityProblems } from '../../../../tasks/regions/decide/securityRules.ts';
+import { admits, securityProblems } from '../../../../tasks/regions/decide/securityRules.ts';
 import { forAll } from '../../../forAll.ts';
 
 /** Blocks within 10.0.0.0/24, so that every address can be checked. */

@@ -1,7 +1,9 @@
 /** Plans and results of MultiregionMigration in a cluster of three regions. */
+
 import { describe, expect, test } from '@jest/globals';
 import { chooseTiming } from '#model/process/timing.ts';
 import type { TimingRecord } from '#model/record/record.ts';
+import type { GroupState } from '../../../../tasks/aws/group.ts';
 import { listClientNeeds } from '../../../../tasks/regions/decide/clientNeeds.ts';
 import { listNextSteps, listStepsAfterGivingUp } from '../../../../tasks/regions/decide/nextSteps.ts';
 import {
@@ -14,7 +16,6 @@ import { listUnusedCapacity } from '../../../../tasks/regions/decide/regionMove.
 import { readRegionRequest } from '../../../../tasks/regions/decide/regionRequest.ts';
 import { describeLayouts, summarizePlan } from '../../../../tasks/regions/decide/summaries.ts';
 import type { RegionChangePlan } from '../../../../tasks/regions/tasks.ts';
-import type { GroupState } from '../../../../tasks/shared/decide/group.ts';
 import { parseListedRegions } from '../../../../tasks/shared/decide/regionStacks.ts';
 import { chooseRemainder } from '../../../../tasks/shared/decide/silence.ts';
 import { partly } from '../../../partly.ts';

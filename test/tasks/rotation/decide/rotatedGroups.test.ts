@@ -4,6 +4,7 @@ import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import type { RotationRecord } from '#model/record/rotationRecord.ts';
 import { rotationView } from '../../../../infra/cli/operations/views/rotation.ts';
+import type { GroupState } from '../../../../tasks/aws/group.ts';
 import {
   findNextGroup,
   findRotatedGroup,
@@ -20,7 +21,7 @@ import {
   withReplacement,
 } from '../../../../tasks/rotation/decide/rotationRecord.ts';
 import { decideRotationStep, sortForRotation } from '../../../../tasks/rotation/decide/rotationStep.ts';
-import { type GroupState, listStayingInAllGroups } from '../../../../tasks/shared/decide/group.ts';
+import { listStayingInAllGroups } from '../../../../tasks/shared/decide/group.ts';
 import { forMany } from '../../../forAll.ts';
 import { partly } from '../../../partly.ts';
 import { groupOf, instance, recordOf, reportsOf } from './rotationFacts.ts';

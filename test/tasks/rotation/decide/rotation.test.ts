@@ -1,6 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import type { RotationRecord } from '#model/record/rotationRecord.ts';
+import type { GroupState } from '../../../../tasks/aws/group.ts';
 import { buildRotationPlan, describeUnknownInstances } from '../../../../tasks/rotation/decide/rotationPlan.ts';
 import {
   buildBegunRotation,
@@ -12,7 +13,6 @@ import {
   withCurrent,
 } from '../../../../tasks/rotation/decide/rotationRecord.ts';
 import { decideRotationStep, sortForRotation } from '../../../../tasks/rotation/decide/rotationStep.ts';
-import type { GroupState } from '../../../../tasks/shared/decide/group.ts';
 import { forAll } from '../../../forAll.ts';
 import { groupOf, instance, recordOf, reportsOf, whole } from './rotationFacts.ts';
 

@@ -2,7 +2,7 @@
 
 import type { RotationRecord } from '#model/record/rotationRecord.ts';
 import type { Description } from '../../../../agent/protocol.ts';
-import type { GroupInstance, GroupState } from '../../../../tasks/shared/decide/group.ts';
+import type { GroupInstance, GroupState } from '../../../../tasks/aws/group.ts';
 import type { MemberReport } from '../../../../tasks/shared/decide/memberReports.ts';
 import { partly } from '../../../partly.ts';
 

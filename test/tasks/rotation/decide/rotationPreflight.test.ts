@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import type { LockRecord } from '#model/record/record.ts';
+import type { GroupState } from '../../../../tasks/aws/group.ts';
 import { type PreflightFacts, preflightProblems } from '../../../../tasks/rotation/decide/rotationPreflight.ts';
-import type { GroupState } from '../../../../tasks/shared/decide/group.ts';
 import { groupOf, instance, recordOf, reportOf, reportsOf, whole } from './rotationFacts.ts';
 
 const names = ['i-1', 'i-2', 'i-3'];
