@@ -3,8 +3,8 @@
 import type { Stop } from '#model/record/maintenanceRecord.ts';
 import { read, readUpgrade } from '../aws/record.ts';
 import type { PreflightFacts } from '../rotation/decide/rotationPreflight.ts';
+import { isOwnStep } from '../shared/decide/executionName.ts';
 import { findCrashingPatch } from '../upgrade/decide/revival.ts';
-import { isOwnStep } from './decide/stops.ts';
 import { recordStop } from './stops.ts';
 
 /** Records and returns a stop if members crash on the patch, and can return from it. */

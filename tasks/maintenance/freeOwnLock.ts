@@ -4,12 +4,12 @@ import { readLock } from '../aws/record.ts';
 import type { Handler } from '../operations.ts';
 import { withTrialCleanUp } from '../rotation/imageTrial.ts';
 import { handler as restoreGroup } from '../rotation/restoreGroup.ts';
+import { isOwnStep } from '../shared/decide/executionName.ts';
 import { explain } from '../shared/decide/explanation.ts';
 import { unlessVoterIsNeeded } from '../shared/neededVoters.ts';
 import { resumeRebalancing } from '../shared/rebalancing.ts';
 import { freeLock } from '../shared/underLock.ts';
 import { finishUpgrade } from '../upgrade/steps.ts';
-import { isOwnStep } from './decide/stops.ts';
 import { checkHaltedPatch } from './haltedPatch.ts';
 import { recordStop } from './stops.ts';
 

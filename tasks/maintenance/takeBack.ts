@@ -7,12 +7,13 @@ import { Fault } from '#model/reports/faults.ts';
 import { readGroups } from '../aws/group.ts';
 import { readLock, readUpgrade } from '../aws/record.ts';
 import { parentField } from '../input/machineInput.ts';
+import { isTakeBack } from '../shared/decide/executionName.ts';
 import { stayingIds } from '../shared/decide/group.ts';
 import type { WayOut } from '../shared/decide/wayOut.ts';
 import { readHaltFacts } from '../shared/haltFacts.ts';
 import { readPauses } from '../shared/pauses.ts';
 import { listWaysOfUpgrade } from '../upgrade/decide/waysOfUpgrade.ts';
-import { isTakeBack, listHarmfulPatchStops, stopText } from './decide/stops.ts';
+import { listHarmfulPatchStops, stopText } from './decide/stops.ts';
 import type { MaintenanceTasks } from './tasks.ts';
 
 type Choice = MaintenanceTasks['chooseMaintenance'];

@@ -5,7 +5,7 @@ import { Fault } from '#model/reports/faults.ts';
 import { readRedrives } from '../aws/executions.ts';
 import { readLock } from '../aws/record.ts';
 import { parentField } from '../input/machineInput.ts';
-import { isOwnStep, isTakeBack } from '../maintenance/decide/stops.ts';
+import { isOwnStep, isTakeBack } from './decide/executionName.ts';
 import { describeNestedRedrive, describeRefusedRedrive, hasResumed, isSafeAfterRedrive } from './decide/redrive.ts';
 import type { RedriveInput, TakeLockInput, TaskEvent } from './tasks.ts';
 

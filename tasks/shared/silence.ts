@@ -6,7 +6,7 @@ import { regionOfZone } from '#model/rules/regions.ts';
 import { read, readGivenUpRegions, readLogEnd, readSettings } from '../aws/record.ts';
 import { listCurrentMembers, type RecordedMembers, type SeenInstance } from './decide/clusterPicture.ts';
 import type { MemberReport } from './decide/memberReports.ts';
-import { type MemberList, maySilentBeQuorum } from './decide/silence.ts';
+import { type MemberList, maySilentBeQuorum } from './decide/silentVoters.ts';
 
 /** Each agent records its zone before its member is listed. */
 async function readZones(names: readonly string[]): Promise<Readonly<Record<string, string>>> {

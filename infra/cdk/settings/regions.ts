@@ -1,7 +1,7 @@
 /** Checks the setting `regions`, which lists the regions of a cluster. The home region is first. */
 
 import { overlap } from '../../../tasks/input/ipv4Blocks.ts';
-import { mostMembers } from '../../../tasks/regions/decide/regionLayout.ts';
+import { mostMembers } from '../../../tasks/shared/decide/memberCounts.ts';
 import { type ListedRegion, listPairs } from '../../../tasks/shared/decide/regionStacks.ts';
 import { findOtherRegions, findSubnetsAlone } from './contradictions.ts';
 import { isOfOtherRegion } from './tokens.ts';

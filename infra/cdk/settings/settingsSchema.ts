@@ -25,7 +25,7 @@ import { release } from '../../../tasks/input/versionReaders.ts';
 import { windowText } from '../../../tasks/maintenance/decide/window.ts';
 import { doubtKinds } from '../../../tasks/recovery/decide/doubtfulData.ts';
 import { parseSnapshotUrl, snapshotUrlForm } from '../../../tasks/recovery/decide/snapshotRules.ts';
-import { mostMembers } from '../../../tasks/regions/decide/regionLayout.ts';
+import { mostMembers } from '../../../tasks/shared/decide/memberCounts.ts';
 import { accountFields, regionFields } from './accountSettings.ts';
 import { adoptionFields } from './adoptionSettings.ts';
 import { alarmGateFields } from './alarmGateSettings.ts';

@@ -4,8 +4,8 @@ import type { RegionChangeRecord, UpgradeRecord } from '#model/record/record.ts'
 import type { Heading } from '#model/reports/headings.ts';
 import type { Problem } from '#model/reports/problems.ts';
 import { regionOfZone } from '#model/rules/regions.ts';
-import { isTakeBack } from '../../../tasks/maintenance/decide/stops.ts';
 import { nameAlarms } from '../../../tasks/shared/decide/alarmStates.ts';
+import { isTakeBack } from '../../../tasks/shared/decide/executionName.ts';
 import { describeHeldLock, describeNewStart, describeStep } from '../../../tasks/shared/decide/haltSummary.ts';
 import { nameExecution, nameHolder } from '../../../tasks/shared/decide/lock.ts';
 import { canResumeByRedrive } from '../../../tasks/shared/decide/redrive.ts';

@@ -2,13 +2,9 @@
 
 import type { Problem } from '#model/reports/problems.ts';
 import { listStepsAfterGivingUp } from '../../../tasks/regions/decide/nextSteps.ts';
-import {
-  isEvenInOneRegion,
-  listCounts,
-  sumMembers,
-  whyLayoutIsRefused,
-} from '../../../tasks/regions/decide/regionLayout.ts';
+import { isEvenInOneRegion, whyLayoutIsRefused } from '../../../tasks/regions/decide/regionLayout.ts';
 import { assessCluster } from '../../../tasks/shared/decide/clusterPicture.ts';
+import { listCounts, sumMembers } from '../../../tasks/shared/decide/memberCounts.ts';
 import {
   buildGivingUp,
   chooseRemainder,

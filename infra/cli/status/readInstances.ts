@@ -7,7 +7,7 @@ import { listInstances } from '../../../tasks/aws/instances.ts';
 import { noteRegionOf } from '../../../tasks/aws/runCommand.ts';
 import { SilentRegion } from '../../../tasks/aws/silentRegion.ts';
 import { isStopped } from '../../../tasks/shared/decide/clusterPicture.ts';
-import { findSilentService } from '../../../tasks/shared/decide/silence.ts';
+import { findSilentService } from '../../../tasks/shared/decide/silentVoters.ts';
 import { groupFacts, type RegionGroup, taggedInstances } from './aws.ts';
 import type { InstanceFacts, StatusFacts } from './facts.ts';
 import { parseEc2State } from './hosts.ts';

@@ -4,14 +4,7 @@ import type { MaintenanceRuns, Stop } from '#model/record/maintenanceRecord.ts';
 import type { LockRecord, UpgradeRecord } from '#model/record/record.ts';
 import { compareVersions, parseMinor } from '#model/versions/versions.ts';
 import { nameAlarms } from '../../shared/decide/alarmStates.ts';
-
-/** Returns whether workflows/maintenance.ts has started the execution with this ARN. */
-export const isOwnStep = (execution: string): boolean =>
-  /-(RotateInstances|RollingUpgrade):maintenance-[0-9a-f-]{36}$/.test(execution);
-
-/** The same for the execution that takes a patch back. It is no such step, so Maintenance never abandons it. */
-export const isTakeBack = (execution: string): boolean =>
-  /-RollingUpgrade:patch-taken-back-[0-9a-f-]{36}$/.test(execution);
+import { isOwnStep } from '../../shared/decide/executionName.ts';
 
 export interface StopFacts {
   readonly runs: Pick<MaintenanceRuns, 'token' | 'stop' | 'resumedAt' | 'patch'>;

@@ -1,4 +1,5 @@
 /** Finds a time up to which data has every acknowledged write. A source that cannot be read only makes it earlier. */
+
 import { exactMs } from '#model/data/timeline.ts';
 import type { ArchiveRecord } from '#model/formats/archive.ts';
 import { type LogEnd, lacksEntry } from '#model/record/logEnd.ts';
@@ -6,7 +7,7 @@ import type { RecoveringRecord, StoredMemberData } from '#model/record/recoveryR
 import type { EntryPlace } from '#storage/wal/records.ts';
 import { fallBackTo } from '../../../agent/host/errors.ts';
 import { listPresences, readArchive, readBootstrap } from '../../aws/record.ts';
-import { maySilentBeQuorum } from '../../shared/decide/silence.ts';
+import { maySilentBeQuorum } from '../../shared/decide/silentVoters.ts';
 import { readClusterToken, readTimeline } from '../archive/archive.ts';
 import { readVoterLists } from '../cluster/readVoters.ts';
 import type { ArchivedState } from '../decide/archivedState.ts';

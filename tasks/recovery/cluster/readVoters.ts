@@ -1,7 +1,8 @@
 /** Reads who the voters of the old cluster may be. Needs the permission `queryRecord`. */
+
 import { read, readBootstrap, readDormant, readMembershipChanges } from '../../aws/record.ts';
 import type { MemberReport } from '../../shared/decide/memberReports.ts';
-import type { MemberList } from '../../shared/decide/silence.ts';
+import type { MemberList } from '../../shared/decide/silentVoters.ts';
 import { readMemberLists } from '../../shared/silence.ts';
 import { listPossibleVoters, type MembershipFacts } from '../decide/recordedMembers.ts';
 

@@ -1,15 +1,10 @@
-/** Numbers of members in the regions, and the moves from one layout to another. Pure. */
+/** Judges layouts of members in regions, and finds the moves from one to another. Pure. */
 
 import { judgeLayout, judgeRegionLosses, spreadEvenly } from '#model/rules/layout.ts';
 import { quorum } from '#model/rules/membership.ts';
 import type { GroupState } from '../../aws/group.ts';
+import { listCounts, type MemberCounts, mostMembers, sumMembers } from '../../shared/decide/memberCounts.ts';
 import type { Layout, RegionChangePlan, RegionMembers } from '../tasks.ts';
-
-/** Maximum number of members in all regions, as etcd recommends (FAQ: "What is maximum cluster size?"). */
-export const mostMembers = 7;
-
-/** The members of each region, the home region first. */
-export type MemberCounts = readonly number[];
 
 /** The two regions between which a change moves members, and all regions around them. */
 export type ChangedRegions = Pick<RegionChangePlan, 'home' | 'second' | 'layout'>;
@@ -45,10 +40,6 @@ export function buildLayout(
   });
   return placeMembers(to, { home, second, layout });
 }
-
-export const listCounts = (layout: Layout): MemberCounts => layout.map(({ members }) => members);
-
-export const sumMembers = (counts: MemberCounts): number => counts.reduce((sum, members) => sum + members, 0);
 
 /** Returns the regions that have members. */
 export const selectUsed = (layout: Layout): Layout => layout.filter(({ members }) => members > 0);

@@ -4,9 +4,10 @@ import type { RegionChangeRecord } from '#model/record/record.ts';
 import { dryRun, field, InputFault, type InputRefusal, machineInput, refuseWith } from '../../input/machineInput.ts';
 import { boolean, choice, region, whole } from '../../input/readers.ts';
 import { duration } from '../../input/timeReaders.ts';
+import { type MemberCounts, mostMembers } from '../../shared/decide/memberCounts.ts';
 import type { RedriveInput } from '../../shared/tasks.ts';
 import type { CheckedRegionChange } from '../tasks.ts';
-import { isEvenInOneRegion, type MemberCounts, mostMembers, whyLayoutIsRefused, whyTooMany } from './regionLayout.ts';
+import { isEvenInOneRegion, whyLayoutIsRefused, whyTooMany } from './regionLayout.ts';
 
 /**
  * Milliseconds. Typical values are 50 within a continent and 150 across an ocean. Above 200, writes take longer than

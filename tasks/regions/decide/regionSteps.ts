@@ -1,20 +1,20 @@
 /** The steps in the plan of a region change, and how long they take on AWS. Pure. */
+
 import { defaultTiming, sameTiming } from '#model/process/timing.ts';
 import type { ClusterSettings } from '#model/record/clusterSettings.ts';
 import type { TimingRecord } from '#model/record/record.ts';
 import { type ClusterFacts, toReports } from '../../shared/decide/clusterFacts.ts';
 import { stayingIds } from '../../shared/decide/group.ts';
+import { listCounts, sumMembers } from '../../shared/decide/memberCounts.ts';
 import { estimateMemberSeconds, type MemberSeconds } from '../../shared/decide/memberDuration.ts';
 import type { Layout, RegionChangePlan } from '../tasks.ts';
 import {
   applyMove,
   countToleratedFailures,
-  listCounts,
   listMoves,
   listSurvivals,
   placeMembers,
   selectUsed,
-  sumMembers,
 } from './regionLayout.ts';
 import { describeLayout, describeMinutes, listInWords } from './summaries.ts';
 import { withoutShortening } from './timing.ts';

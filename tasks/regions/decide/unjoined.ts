@@ -6,7 +6,8 @@
 import type { RegionChangeRecord } from '#model/record/record.ts';
 import type { GroupState } from '../../aws/group.ts';
 import { stayingInstances } from '../../shared/decide/group.ts';
-import { countMembersAt, sumMembers } from './regionLayout.ts';
+import { sumMembers } from '../../shared/decide/memberCounts.ts';
+import { countMembersAt } from './regionLayout.ts';
 
 export type SizedGroup = Pick<GroupState, 'region' | 'desiredCapacity' | 'instances'>;
 

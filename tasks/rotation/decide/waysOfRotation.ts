@@ -1,6 +1,6 @@
 /** The ways out of a halted RotateInstances. Pure. */
 
-import { isOwnStep } from '../../maintenance/decide/stops.ts';
+import { isOwnStep } from '../../shared/decide/executionName.ts';
 import { buildUnlock, type HaltFacts, omitFields, type WayOut } from '../../shared/decide/wayOut.ts';
 
 export function listWaysOfRotation(facts: HaltFacts): readonly WayOut[] {

@@ -2,11 +2,10 @@
 
 import type { LockRecord, OperationStep } from '#model/record/record.ts';
 import { type FaultName, faults, isFaultName } from '#model/reports/faults.ts';
-import { isOwnStep, isTakeBack } from '../../maintenance/decide/stops.ts';
 import type { Explanation } from '../tasks.ts';
 import { nameAlarms } from './alarmStates.ts';
+import { getMachineName, isOwnStep, isTakeBack } from './executionName.ts';
 import { namesStop } from './explanation.ts';
-import { getMachineName } from './redrive.ts';
 import { describeLost, isSymptomOfLoss } from './strength.ts';
 import { formatWays, repeatsFailedStep, type WayOut } from './wayOut.ts';
 

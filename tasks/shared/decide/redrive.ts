@@ -2,9 +2,10 @@
  * Decides what a redriven execution may do. Step Functions repeats its last state with the same input, which can be 14
  * days old. So it changes nothing until it has planned again and has a new fencing token. Pure.
  */
+
 import type { LockRecord } from '#model/record/record.ts';
-import { isOwnStep } from '../../maintenance/decide/stops.ts';
 import type { TaskName } from '../../operations.ts';
+import { getMachineName, isOwnStep } from './executionName.ts';
 
 /** They only read, end what the execution has done already, or resume it (workflows/parts/redrive.ts). */
 const safeAtAnyTime: readonly string[] = [
@@ -21,11 +22,6 @@ const safeAtAnyTime: readonly string[] = [
 ] satisfies TaskName[];
 
 export const isSafeAfterRedrive = (task: string): boolean => safeAtAnyTime.includes(task);
-
-/** Returns `RollingUpgrade` for the ARN of one of its executions. */
-export function getMachineName(execution: string): string {
-  return execution.split(':').at(-2)?.split('-').at(-1) ?? '';
-}
 
 /** Returns whether a redrive resumes an execution that has failed or was stopped, and still holds the lock. */
 export function canResumeByRedrive(execution: string): boolean {

@@ -8,46 +8,10 @@ import {
   mayAdviseRecovery,
   type Selection,
 } from '#model/rules/assessment.ts';
-import { listCounts, mostMembers, sumMembers } from '../../regions/decide/regionLayout.ts';
 import type { Layout } from '../../regions/tasks.ts';
-import { assessCluster, drawPicture, type SeenCluster, type SeenInstance, type SilentPlace } from './clusterPicture.ts';
-import { isHeld } from './group.ts';
+import { assessCluster, drawPicture, type SeenCluster } from './clusterPicture.ts';
+import { listCounts, mostMembers, sumMembers } from './memberCounts.ts';
 import { buildWait, type Remainder, type Silence, type WayOut } from './wayOut.ts';
-
-export type MemberList = readonly { readonly name: string; readonly isLearner?: boolean }[];
-
-/**
- * Returns whether the silent members are a quorum by any of the lists. A member without a name counts as silent, since
- * its region is unknown, unless it is a learner.
- */
-export function maySilentBeQuorum(lists: readonly MemberList[], silentNames: readonly string[]): boolean {
-  const members = lists.map((list, listAt) =>
-    list.map(({ name, isLearner = false }, at) => ({
-      id: name || `${listAt}.${at}`,
-      isLearner,
-      state: (name === '' ? !isLearner : silentNames.includes(name)) ? ('unknown' as const) : ('down' as const),
-      isBeyondReach: true,
-    })),
-  );
-  return assess({ members: members.flat(), lists: members }).judgeRecovery() === 'unsafe';
-}
-
-/**
- * Returns the service without which a region counts as silent, although its Auto Scaling answers; null if there is none,
- * or any agent answers.
- */
-export function findSilentService(
-  instances: readonly SeenInstance[],
-  hasSilentEc2: boolean,
-): NonNullable<SilentPlace['service']> | null {
-  const mayRun = instances.filter(
-    ({ state = 'running', lifecycleState = '' }) =>
-      state === 'running' && (!lifecycleState.startsWith('Terminat') || isHeld({ lifecycleState })),
-  );
-  if (mayRun.length === 0 || mayRun.some(({ agent }) => agent !== null)) return null;
-  if (hasSilentEc2) return 'EC2';
-  return mayRun.some(({ isRegionSilent }) => isRegionSilent) ? 'Systems Manager' : null;
-}
 
 /** Returns the size of a cluster with this many voters, one of which an operation may have added. */
 const roundToClusterSize = (voters: number): number => Math.max(3, voters % 2 === 0 ? voters - 1 : voters);

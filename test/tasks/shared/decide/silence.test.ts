@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { type MemberList, maySilentBeQuorum } from '../../../../tasks/shared/decide/silence.ts';
+import { type MemberList, maySilentBeQuorum } from '../../../../tasks/shared/decide/silentVoters.ts';
 import type { HaltFacts } from '../../../../tasks/shared/decide/wayOut.ts';
 import { listWaysOut } from '../../../../tasks/shared/decide/waysOut.ts';
 import { regionNames } from '../../../infra/cli/status/inRegions.ts';
