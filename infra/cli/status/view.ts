@@ -1,4 +1,5 @@
 /** The status on a terminal. The problems and the verdict stand at the end, where they stay in sight. */
+
 import type { Problem } from '#model/reports/problems.ts';
 import { isStopped } from '../../../tasks/shared/decide/clusterPicture.ts';
 import { dryRunPrefix } from '../executions/names.ts';
@@ -14,7 +15,8 @@ import type { InstanceFacts, StatusFacts } from './facts.ts';
 import { describeHalt } from './halt.ts';
 import { describeRegionProblems } from './lostRegions.ts';
 import { memberTable } from './memberTable.ts';
-import { describeRegion, type RegionStatus } from './region.ts';
+import type { RegionStatus } from './region.ts';
+import { describeRegion } from './regionView.ts';
 import { describeService } from './service.ts';
 import { verdictOf } from './summary.ts';
 import {

@@ -1,9 +1,11 @@
 /** The verdict on one region's members. test/cluster/regions/silentHome.long.test.ts runs the command. */
+
 import { expect, test } from '@jest/globals';
 import type { Description } from '../../../../agent/protocol.ts';
 import { outcomeText } from '../../../../infra/cli/shared/form.ts';
 import type { InstanceFacts } from '../../../../infra/cli/status/facts.ts';
-import { describeRegion, judgeRegion } from '../../../../infra/cli/status/region.ts';
+import { judgeRegion } from '../../../../infra/cli/status/region.ts';
+import { describeRegion } from '../../../../infra/cli/status/regionView.ts';
 import { agent, healthy, instance, leader } from './healthy.ts';
 
 /** The cluster has the voters 1, 2 and 3. Those that are not given are in other regions. */
