@@ -8,11 +8,11 @@ import { type BootstrapTasks, bootstrapTasks } from './bootstrap/tasks.ts';
 import type { SignerTasks } from './certificates/tasks.ts';
 import { type DrillTasks, drillTasks } from './drill/tasks.ts';
 import { type MaintenanceTasks, maintenanceTasks } from './maintenance/tasks.ts';
+import type { Permission } from './permissions.ts';
 import { type RecoveryTasks, recoveryTasks } from './recovery/tasks.ts';
 import { type RegionTasks, regionTasks } from './regions/tasks.ts';
 import { type RotationTasks, replacementTasks, rotationTasks } from './rotation/tasks.ts';
-import type { Permission } from './shared/permissions.ts';
-import { type SharedTasks, sharedTasks } from './shared/tasks.ts';
+import { type SharedTasks, sharedTasks } from './sharedTasks.ts';
 import { type TlsTasks, tlsTasks } from './tls/tasks.ts';
 import { type UpgradeTasks, upgradeTasks } from './upgrade/tasks.ts';
 

@@ -4,7 +4,7 @@
  * not exist yet.
  */
 import type { Stack } from 'aws-cdk-lib';
-import { getFarStackName, getFirstPeeringName, getPeeringStackName } from '../../tasks/shared/decide/regionStacks.ts';
+import { getFarStackName, getFirstPeeringName, getPeeringStackName } from '../../tasks/cluster/decide/regionStacks.ts';
 
 /** Names of the stacks. */
 export const stackNames = {

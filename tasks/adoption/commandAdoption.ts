@@ -2,11 +2,11 @@ import { Fault } from '#model/reports/faults.ts';
 import { memberHealthyTimeoutMs } from '../aws/environment.ts';
 import { readGroups } from '../aws/group.ts';
 import { readSettings } from '../aws/record.ts';
+import { stayingIds } from '../cluster/decide/groupInstances.ts';
+import { describeMembers } from '../cluster/queryAgents.ts';
+import { commandId } from '../executions/decide/commandIds.ts';
+import { startUnderLock } from '../lock/lease.ts';
 import type { Handler } from '../operations.ts';
-import { commandId } from '../shared/decide/commandIds.ts';
-import { stayingIds } from '../shared/decide/group.ts';
-import { startUnderLock } from '../shared/lease.ts';
-import { describeMembers } from '../shared/queryAgents.ts';
 import { adoptionTimeoutMs } from './decide/adoptionPlan.ts';
 
 /**

@@ -1,9 +1,9 @@
 /** The Lambda function of AdoptCluster. */
 import { environment } from '../aws/environment.ts';
-import { dispatch, type HandlersOf, type TaskEvent } from '../shared/dispatch.ts';
-import { handler as storeRelease } from '../shared/storeRelease.ts';
-import * as underLock from '../shared/underLock.ts';
-import { warnOfClients } from '../shared/warnOfClients.ts';
+import { dispatch, type HandlersOf, type TaskEvent } from '../steps/dispatch.ts';
+import { handler as storeRelease } from '../steps/storeRelease.ts';
+import * as underLock from '../steps/underLock.ts';
+import { warnOfClients } from '../steps/warnOfClients.ts';
 import { handler as commandAdoption } from './commandAdoption.ts';
 import { checkAdoptionInput } from './decide/adoptionRequest.ts';
 import * as phases from './phases.ts';

@@ -2,8 +2,8 @@
 import type { OldCluster } from '#model/record/adoption.ts';
 import { readGroups } from '../aws/group.ts';
 import { read } from '../aws/record.ts';
-import { stayingIds } from '../shared/decide/group.ts';
-import { describeMembers, retryTransientProblems } from '../shared/queryAgents.ts';
+import { stayingIds } from '../cluster/decide/groupInstances.ts';
+import { describeMembers, retryTransientProblems } from '../cluster/queryAgents.ts';
 import { describeStillListed } from './decide/oldGroup.ts';
 
 /**

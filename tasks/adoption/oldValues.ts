@@ -1,6 +1,6 @@
 /** Has an agent read the old cluster's keys, part by part. */
 import type { MeasuredValues } from '../../agent/protocol.ts';
-import { queryAgent } from '../shared/queryAgents.ts';
+import { queryAgent } from '../cluster/queryAgents.ts';
 import type { OldValues } from './decide/adoptionPreflight.ts';
 
 /** Limits the load on the old cluster. With the survey, it fits into the 85 s that the task has. */

@@ -1,8 +1,8 @@
 /** The tasks of AdoptCluster. */
 import type { AdoptionPhase, OldCluster, OldRequests } from '#model/record/adoption.ts';
 import type { adoptionCommands } from '../../agent/protocol.ts';
-import { commandAccess, lockAccess, type Permissions } from '../shared/permissions.ts';
-import type { AgentTask, LockHolder } from '../shared/tasks.ts';
+import { commandAccess, lockAccess, type Permissions } from '../permissions.ts';
+import type { AgentTask, LockHolder } from '../sharedTasks.ts';
 
 export interface AdoptionTasks {
   checkAdoption: { input: { request: unknown }; output: AdoptionRequest };

@@ -1,7 +1,7 @@
 /** Machine images, and the parameters that name them. */
 import { EC2Client, paginateDescribeImages } from '@aws-sdk/client-ec2';
-import { type ImageRole, imageParameter } from '../shared/imageParameters.ts';
 import { environment, maintenanceSettings } from './environment.ts';
+import { type ImageRole, imageParameter } from './imageParameters.ts';
 import { listed } from './pages.ts';
 import { getParameter, putParameter } from './parameters.ts';
 import { regions } from './regions.ts';

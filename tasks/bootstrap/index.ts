@@ -1,9 +1,9 @@
 /** The Lambda function of ClusterBootstrap. */
 
 import { chooseMeasuringInstances, measureRoundTrips, recordTiming } from '../regions/timing.ts';
-import { dispatch, type HandlersOf, type TaskEvent } from '../shared/dispatch.ts';
-import { handler as storeRelease } from '../shared/storeRelease.ts';
-import { explainFailure } from '../shared/underLock.ts';
+import { dispatch, type HandlersOf, type TaskEvent } from '../steps/dispatch.ts';
+import { handler as storeRelease } from '../steps/storeRelease.ts';
+import { explainFailure } from '../steps/underLock.ts';
 import { dropLostMembers } from './lostMembers.ts';
 import * as memberHealth from './memberHealth.ts';
 import { checkRequest, findInstances, markCreated, readClusterRecord, writeBootstrapRecord } from './steps.ts';

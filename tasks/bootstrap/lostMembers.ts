@@ -8,9 +8,9 @@ import { quorum } from '#model/rules/membership.ts';
 import { environment } from '../aws/environment.ts';
 import { readGroups } from '../aws/group.ts';
 import { read, readBootstrap, writeStartedOnce } from '../aws/record.ts';
+import { describeLost } from '../cluster/decide/fullStrength.ts';
+import { readLost } from '../cluster/lostInstances.ts';
 import type { Handler } from '../operations.ts';
-import { describeLost } from '../shared/decide/strength.ts';
-import { readLost } from '../shared/lostInstances.ts';
 import type { RecordState } from './tasks.ts';
 
 /**

@@ -6,10 +6,10 @@ import { describeCloneAge, describeShortfalls, noSpaceText } from '#model/rules/
 import { memberHealthyTimeoutMs } from '../aws/environment.ts';
 import { readDormant } from '../aws/record.ts';
 import { sendToAgent, startCommand } from '../aws/runCommand.ts';
+import { describeLost } from '../cluster/decide/fullStrength.ts';
+import { failIfLost, unlessLost } from '../cluster/lostInstances.ts';
+import { commandId } from '../executions/decide/commandIds.ts';
 import type { Handler } from '../operations.ts';
-import { commandId } from '../shared/decide/commandIds.ts';
-import { describeLost } from '../shared/decide/strength.ts';
-import { failIfLost, unlessLost } from '../shared/lostInstances.ts';
 import { judgeAgreement } from './decide/agreement.ts';
 import { deriveCommandState } from './decide/commandState.ts';
 import type { DescribeMemberInput } from './tasks.ts';

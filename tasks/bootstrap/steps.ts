@@ -23,8 +23,8 @@ import {
   writeCreatedOnce,
 } from '../aws/record.ts';
 import { regions } from '../aws/regions.ts';
+import { stayingIds } from '../cluster/decide/groupInstances.ts';
 import type { Handler, Tasks } from '../operations.ts';
-import { stayingIds } from '../shared/decide/group.ts';
 import { isAbandoned } from './abandoned.ts';
 import { checkBootstrapInput } from './decide/bootstrapRequest.ts';
 import { searchRegions, toBootstrapMember } from './decide/members.ts';

@@ -1,7 +1,7 @@
 /** The tasks of ClusterBootstrap. */
 import type { BootstrapRecord } from '#model/record/record.ts';
 import type { HealthyMember } from '../../agent/protocol.ts';
-import type { Permissions } from '../shared/permissions.ts';
+import type { Permissions } from '../permissions.ts';
 
 export interface BootstrapTasks {
   checkRequest: { input: { request: unknown; startTime: string }; output: CheckedRequest };

@@ -1,5 +1,5 @@
 /** The Lambda functions of the certificate signer. */
-import { dispatch, type TaskEvent } from '../shared/dispatch.ts';
+import { dispatch, type TaskEvent } from '../steps/dispatch.ts';
 import type { ClientCertificateRequest, DismissalRequest } from './decide/clientCertificate.ts';
 import type { RevocationRequest } from './decide/revocation.ts';
 import { dismissClient } from './dismissClient.ts';

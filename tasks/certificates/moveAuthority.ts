@@ -7,7 +7,7 @@ import { Fault } from '#model/reports/faults.ts';
 import { readClients, replaceAuthority } from '../aws/authorityRecord.ts';
 import { environment } from '../aws/environment.ts';
 import { audit } from '../aws/record.ts';
-import { renewLease } from '../shared/lease.ts';
+import { renewLease } from '../lock/lease.ts';
 import { asRecorded, mostTries } from './authority.ts';
 import { decideAuthorityMove, type KnownAuthority, listCutOffClients, listUnawareClients } from './decide/authority.ts';
 import { checkMove, summarizeClients } from './decide/authorityTask.ts';

@@ -1,5 +1,5 @@
 /** Tasks of the certificate signer for RotateCertificateAuthority. */
-import type { LockHolder } from '../shared/tasks.ts';
+import type { LockHolder } from '../sharedTasks.ts';
 
 export interface SignerTasks {
   readAuthorities: { input: Record<never, never>; output: AuthorityState };

@@ -13,7 +13,7 @@ import {
   tagConnection,
 } from '../aws/networks.ts';
 import type { Tag, TagChange } from '../aws/tags.ts';
-import { liveStatuses, type PeeringCall, type PeeringFacts, type PeeringPlan } from '../shared/decide/peering.ts';
+import { liveStatuses, type PeeringCall, type PeeringFacts, type PeeringPlan } from '../cluster/decide/peering.ts';
 import { connectionPlan } from './decide/connectionPlan.ts';
 import { disconnectionPlan } from './decide/disconnectionPlan.ts';
 import { meaningOf } from './decide/peeringErrors.ts';

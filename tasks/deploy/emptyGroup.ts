@@ -5,7 +5,7 @@ import { fallBackTo } from '../../agent/host/errors.ts';
 import type { GroupState } from '../aws/group.ts';
 import { findGroup, setSizes, terminateInstance } from '../aws/group.ts';
 import { listClusterInstancesIn } from '../aws/instances.ts';
-import { isHeld, stayingInstances } from '../shared/decide/group.ts';
+import { isHeld, stayingInstances } from '../cluster/decide/groupInstances.ts';
 import { releaseUnneeded, warnUnlessDenied } from './releaseInstances.ts';
 
 /** With the retries after a denied call (respond.ts), shorter than the Lambda function's timeout. */

@@ -1,10 +1,10 @@
 import { clusterTag } from '../../agent/protocol.ts';
 import { environment } from '../aws/environment.ts';
+import { imageParameter, imageRoles } from '../aws/imageParameters.ts';
 import { describeImages, readImage, writeImage } from '../aws/images.ts';
 import { listInstances } from '../aws/instances.ts';
 import { deleteParameter, tagParameter } from '../aws/parameters.ts';
 import { isNeverCreated } from '../aws/record.ts';
-import { imageParameter, imageRoles } from '../shared/imageParameters.ts';
 import type { CustomResourceEvent, Outcome } from './respond.ts';
 import { tagChangeOf } from './tagChange.ts';
 

@@ -16,8 +16,8 @@ import {
   readUpgrade,
 } from '../aws/record.ts';
 import { isBeingDeleted, stackStatus } from '../aws/stacks.ts';
-import { handler as storeRelease } from '../shared/storeRelease.ts';
-import { releaseLock } from '../shared/underLock.ts';
+import { handler as storeRelease } from '../steps/storeRelease.ts';
+import { releaseLock } from '../steps/underLock.ts';
 import { unusedKeys } from './decide/authorityDeployment.ts';
 import { unusedFolders } from './decide/unusedFolders.ts';
 import type { CustomResourceEvent, Outcome } from './respond.ts';

@@ -4,7 +4,7 @@ import { findGroup } from '../aws/group.ts';
 import { getParameter } from '../aws/parameters.ts';
 import { readGivenUpRegions, readSettings } from '../aws/record.ts';
 import { unlessSilent } from '../aws/silentRegion.ts';
-import { type ListedRegion, parseListedRegions } from '../shared/decide/regionStacks.ts';
+import { type ListedRegion, parseListedRegions } from '../cluster/decide/regionStacks.ts';
 import { parseFarProperties } from './decide/farPreflights.ts';
 import {
   describeTakenEntry,

@@ -1,5 +1,5 @@
 /** The handlers of Drill. */
-import type { Handlers } from '../shared/dispatch.ts';
+import type { Handlers } from '../steps/dispatch.ts';
 import { drillInput } from './decide/drillRequest.ts';
 import { handler as planDrill } from './planDrill.ts';
 import * as steps from './steps.ts';

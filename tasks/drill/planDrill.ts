@@ -5,11 +5,11 @@ import { lastLaunchFailure, readPlacement } from '../aws/group.ts';
 import { describeImages } from '../aws/images.ts';
 import { readActiveRegions, readBackup, readTiming } from '../aws/record.ts';
 import { readTemplate } from '../aws/securityGroups.ts';
+import { stayingIds } from '../cluster/decide/groupInstances.ts';
+import { readSettledFacts } from '../cluster/queryAgents.ts';
+import { readFacts } from '../cluster/readFacts.ts';
+import { readPauses } from '../cluster/readPauses.ts';
 import type { Handler } from '../operations.ts';
-import { stayingIds } from '../shared/decide/group.ts';
-import { readPauses } from '../shared/pauses.ts';
-import { readSettledFacts } from '../shared/queryAgents.ts';
-import { readFacts } from '../shared/readFacts.ts';
 import { drillPlan } from './decide/drillPlan.ts';
 import { type DrillFacts, drillProblems, type LaunchFacts } from './decide/drillPreflight.ts';
 

@@ -6,10 +6,10 @@ import { hasEnded } from '../aws/executions.ts';
 import { findInstance, terminateWithoutShutdown } from '../aws/instances.ts';
 import { audit } from '../aws/record.ts';
 import { sendToAgent } from '../aws/runCommand.ts';
+import { commandId } from '../executions/decide/commandIds.ts';
+import { renewLease } from '../lock/lease.ts';
 import type { Handler } from '../operations.ts';
-import { commandId } from '../shared/decide/commandIds.ts';
-import { renewLease } from '../shared/lease.ts';
-import type { LockHolder } from '../shared/tasks.ts';
+import type { LockHolder } from '../sharedTasks.ts';
 import { assessRepair } from './decide/drillReport.ts';
 import type { Caused, DrillPlan } from './tasks.ts';
 

@@ -1,8 +1,8 @@
 /** The tasks of Drill. They run in the function of the recovery. */
 import type { MeasurementName } from '#model/reports/drillMeasures.ts';
 import type { Failure } from '#model/rules/drill.ts';
-import { commandAccess, type Permissions } from '../shared/permissions.ts';
-import type { LockHolder } from '../shared/tasks.ts';
+import { commandAccess, type Permissions } from '../permissions.ts';
+import type { LockHolder } from '../sharedTasks.ts';
 
 type OfDrill = LockHolder & { plan: DrillPlan };
 

@@ -2,8 +2,8 @@
 
 import type { Stop } from '#model/record/maintenanceRecord.ts';
 import { read, readUpgrade } from '../aws/record.ts';
+import { isOwnStep } from '../executions/decide/executionNames.ts';
 import type { PreflightFacts } from '../rotation/decide/rotationPreflight.ts';
-import { isOwnStep } from '../shared/decide/executionName.ts';
 import { findCrashingPatch } from '../upgrade/decide/revival.ts';
 import { recordStop } from './stops.ts';
 

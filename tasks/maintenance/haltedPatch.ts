@@ -5,12 +5,12 @@ import type { Stop } from '#model/record/maintenanceRecord.ts';
 import type { LockRecord } from '#model/record/record.ts';
 import { readGroups } from '../aws/group.ts';
 import { readSettings, readUpgrade } from '../aws/record.ts';
-import { listAlarmProblems } from '../shared/decide/alarmStates.ts';
-import { stayingIds } from '../shared/decide/group.ts';
-import { readInTime } from '../shared/inTime.ts';
-import { describeMembers, retryTransientProblems } from '../shared/queryAgents.ts';
-import { readAlarmStates } from '../shared/readAlarmStates.ts';
-import type { LockHolder } from '../shared/tasks.ts';
+import { listAlarmProblems } from '../cluster/decide/alarmStates.ts';
+import { stayingIds } from '../cluster/decide/groupInstances.ts';
+import { describeMembers, retryTransientProblems } from '../cluster/queryAgents.ts';
+import { readAlarmStates } from '../cluster/readAlarmStates.ts';
+import { readInTime } from '../halts/readInTime.ts';
+import type { LockHolder } from '../sharedTasks.ts';
 import { recordCrash, recordLateAlarm } from '../upgrade/alarmGate.ts';
 import { judgeHaltedPatch } from './decide/haltedPatch.ts';
 

@@ -1,7 +1,7 @@
 /** Handlers of the tasks of Maintenance. */
 
 import { maintenanceSettings } from '../aws/environment.ts';
-import type { Handlers } from '../shared/dispatch.ts';
+import type { Handlers } from '../steps/dispatch.ts';
 import { handler as chooseMaintenance } from './chooseMaintenance.ts';
 import { runOf } from './decide/maintenanceRequest.ts';
 import { handler as freeOwnLock } from './freeOwnLock.ts';

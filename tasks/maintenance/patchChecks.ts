@@ -7,8 +7,8 @@ import {
   warnOfMissingData,
   warnOfShortWindow,
   warnOfSlowAlarms,
-} from '../shared/decide/alarmStates.ts';
-import { readAlarmStates } from '../shared/readAlarmStates.ts';
+} from '../cluster/decide/alarmStates.ts';
+import { readAlarmStates } from '../cluster/readAlarmStates.ts';
 import type { MaintenanceFacts } from './decide/facts.ts';
 import { warnOfWaitingPatch } from './decide/facts.ts';
 import type { Job } from './tasks.ts';

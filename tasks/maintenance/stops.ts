@@ -6,10 +6,10 @@ import type { UpgradeRecord } from '#model/record/record.ts';
 import { maintenanceSettings } from '../aws/environment.ts';
 import { readEnd } from '../aws/executions.ts';
 import { audit, read, readLock, readUpgrade, replaceMaintenanceRuns } from '../aws/record.ts';
-import { isOwnStep } from '../shared/decide/executionName.ts';
-import { explain, namesStop } from '../shared/decide/explanation.ts';
-import { readPauses } from '../shared/pauses.ts';
-import type { Caught } from '../shared/tasks.ts';
+import { readPauses } from '../cluster/readPauses.ts';
+import { isOwnStep } from '../executions/decide/executionNames.ts';
+import { explain, namesStop } from '../executions/decide/explainError.ts';
+import type { Caught } from '../sharedTasks.ts';
 import { findReturnStop, listHarmfulPatchStops, stopInForce, stopText } from './decide/stops.ts';
 
 type Runs = Omit<MaintenanceRuns, 'cluster' | 'item'>;

@@ -1,7 +1,8 @@
 /** The tasks of Maintenance. The function of RotateInstances runs them, since it has most of their permissions. */
+
+import { lockAccess, type Permissions } from '../permissions.ts';
 import { replacementTasks } from '../rotation/tasks.ts';
-import { lockAccess, type Permissions } from '../shared/permissions.ts';
-import type { Caught } from '../shared/tasks.ts';
+import type { Caught } from '../sharedTasks.ts';
 
 export interface MaintenanceTasks {
   checkMaintenance: { input: { request: unknown; execution: string }; output: Run };

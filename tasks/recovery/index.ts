@@ -2,9 +2,9 @@
 
 import { drill } from '../drill/index.ts';
 import { handler as restoreGroup } from '../rotation/restoreGroup.ts';
-import { dispatch, type HandlersOf, type TaskEvent } from '../shared/dispatch.ts';
-import * as underLock from '../shared/underLock.ts';
-import { warnOfClients } from '../shared/warnOfClients.ts';
+import { dispatch, type HandlersOf, type TaskEvent } from '../steps/dispatch.ts';
+import * as underLock from '../steps/underLock.ts';
+import { warnOfClients } from '../steps/warnOfClients.ts';
 import { handler as removeExpired } from './archive/removeExpired.ts';
 import { handler as checkClone } from './clones/checkClone.ts';
 import { handler as restoreClone } from './clones/restoreClone.ts';

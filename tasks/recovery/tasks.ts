@@ -5,8 +5,8 @@ import type { LeaseChoice } from '#model/data/leases.ts';
 import type { PutOptions } from '#model/data/restoredKeys.ts';
 import type { RecoveringRecord, RestorePoint, StoredMemberData } from '#model/record/recoveryRecord.ts';
 import type { PutKeys } from '../../agent/protocol/recovery.ts';
-import { commandAccess, lockAccess, type Permissions } from '../shared/permissions.ts';
-import type { AgentTask, Caught, LockHolder } from '../shared/tasks.ts';
+import { commandAccess, lockAccess, type Permissions } from '../permissions.ts';
+import type { AgentTask, Caught, LockHolder } from '../sharedTasks.ts';
 import type { DataSpace } from './decide/dataFit.ts';
 import type { Doubt } from './decide/doubtfulData.ts';
 

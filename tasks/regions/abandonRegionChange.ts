@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { RegionChangeRecord } from '#model/record/record.ts';
 import { describeError } from '../../agent/host/errors.ts';
+import { withSummary } from '../executions/decide/withSummary.ts';
+import { renewLease } from '../lock/lease.ts';
+import { readOwnRecord } from '../lock/operationRecord.ts';
 import type { Handler } from '../operations.ts';
-import { withSummary } from '../shared/decide/withSummary.ts';
-import { renewLease } from '../shared/lease.ts';
-import { readOwnRecord } from '../shared/operationRecord.ts';
 import { summarizeResult } from './decide/summaries.ts';
 import { findUnjoinedInstances } from './decide/unjoined.ts';
 import { endRegionChange } from './finishRegionChange.ts';

@@ -1,5 +1,5 @@
 import { readGroup } from '../aws/group.ts';
-import { retryTransientProblems } from '../shared/queryAgents.ts';
+import { retryTransientProblems } from '../cluster/queryAgents.ts';
 import { findJoining } from './decide/regionMove.ts';
 
 /**

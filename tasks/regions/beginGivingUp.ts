@@ -1,10 +1,10 @@
 import { logIfProgrammingError } from '../../agent/host/errors.ts';
 import { setDesiredCapacity } from '../aws/group.ts';
 import { readRotation } from '../aws/record.ts';
+import { writeOwnRecord } from '../lock/operationRecord.ts';
 import { findUnrestoredRotation } from '../rotation/decide/rotationRecord.ts';
-import { giveUpRegion } from '../shared/giveUpRegion.ts';
-import { writeOwnRecord } from '../shared/operationRecord.ts';
-import type { LockHolder } from '../shared/tasks.ts';
+import type { LockHolder } from '../sharedTasks.ts';
+import { giveUpRegion } from '../steps/giveUpRegion.ts';
 
 /** Gives up the region. The moves then wait until the leader's agent has removed its members. Idempotent. */
 export async function beginGivingUp(holder: LockHolder, region: string): Promise<void> {

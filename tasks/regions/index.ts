@@ -1,14 +1,14 @@
 /** The Lambda function of MultiregionMigration. */
 
 import { regions } from '../aws/regions.ts';
+import { withSummary } from '../executions/decide/withSummary.ts';
+import { withWaysOut } from '../halts/haltFacts.ts';
 import type { Handler } from '../operations.ts';
-import { withSummary } from '../shared/decide/withSummary.ts';
-import { dispatch, type HandlersOf, type TaskEvent } from '../shared/dispatch.ts';
-import { withWaysOut } from '../shared/haltFacts.ts';
-import * as memberWaits from '../shared/memberWaits.ts';
-import * as resumable from '../shared/resumable.ts';
-import * as underLock from '../shared/underLock.ts';
-import { warnOfClients } from '../shared/warnOfClients.ts';
+import { dispatch, type HandlersOf, type TaskEvent } from '../steps/dispatch.ts';
+import * as memberWaits from '../steps/memberWaits.ts';
+import * as resumable from '../steps/resumable.ts';
+import * as underLock from '../steps/underLock.ts';
+import { warnOfClients } from '../steps/warnOfClients.ts';
 import { handler as abandonRegionChange } from './abandonRegionChange.ts';
 import { readRegionRequest } from './decide/regionRequest.ts';
 import { summarizePlan } from './decide/summaries.ts';

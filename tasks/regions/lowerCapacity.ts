@@ -1,5 +1,5 @@
 import { readGroup, setDesiredCapacity } from '../aws/group.ts';
-import { stayingInstances } from '../shared/decide/group.ts';
+import { stayingInstances } from '../cluster/decide/groupInstances.ts';
 
 /**
  * Lowers the desired capacity, unless the group has more instances than that: Auto Scaling would then terminate the

@@ -9,7 +9,7 @@ import { vpcsOfZone } from '../aws/hostedZones.ts';
 import type { RegionNetwork } from '../aws/networks.ts';
 import { blocksOf, connectionsBetween, findNetwork } from '../aws/networks.ts';
 import { readSecurity } from '../aws/securityGroups.ts';
-import { stayingIds } from '../shared/decide/group.ts';
+import { stayingIds } from '../cluster/decide/groupInstances.ts';
 import type { NetworkFacts } from './decide/networkProblems.ts';
 
 export interface Links {

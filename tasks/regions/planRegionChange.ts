@@ -7,16 +7,16 @@ import type { RegionNetwork } from '../aws/networks.ts';
 import { readGivenUpRegions, readRegionChange, readSettings, readTiming } from '../aws/record.ts';
 import { regions } from '../aws/regions.ts';
 import { unlessSilent } from '../aws/silentRegion.ts';
+import { toReports } from '../cluster/decide/clusterFacts.ts';
+import { operationProblems } from '../cluster/decide/clusterProblems.ts';
+import { listLeavingIds } from '../cluster/decide/groupInstances.ts';
+import { listedNames } from '../cluster/decide/memberReports.ts';
+import { describeMembers, readSettledFacts } from '../cluster/queryAgents.ts';
+import { readFacts } from '../cluster/readFacts.ts';
+import { selectMembersIn } from '../cluster/readRecordedMembers.ts';
+import { lockProblems } from '../lock/decide/lockRules.ts';
+import { readResumableLockFacts } from '../lock/lockHolder.ts';
 import type { Handler } from '../operations.ts';
-import { toReports } from '../shared/decide/clusterFacts.ts';
-import { operationProblems } from '../shared/decide/clusterProblems.ts';
-import { listLeavingIds } from '../shared/decide/group.ts';
-import { lockProblems } from '../shared/decide/lock.ts';
-import { listedNames } from '../shared/decide/memberReports.ts';
-import { readResumableLockFacts } from '../shared/lockHolder.ts';
-import { describeMembers, readSettledFacts } from '../shared/queryAgents.ts';
-import { readFacts } from '../shared/readFacts.ts';
-import { selectMembersIn } from '../shared/silence.ts';
 import { listClientNeeds } from './decide/clientNeeds.ts';
 import {
   findGivingUpProblems,

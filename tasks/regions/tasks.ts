@@ -3,8 +3,8 @@
 import type { RaftTiming } from '#model/process/timing.ts';
 import type { OperationStep } from '#model/record/record.ts';
 import type { MeasuredRoundTrips } from '../../agent/protocol.ts';
-import { lockAccess, type Permissions, watchAccess } from '../shared/permissions.ts';
-import type { AgentTask, LockHolder, RedriveInput } from '../shared/tasks.ts';
+import { lockAccess, type Permissions, watchAccess } from '../permissions.ts';
+import type { AgentTask, LockHolder, RedriveInput } from '../sharedTasks.ts';
 
 export interface RegionTasks {
   /** Chooses one instance in each region that has some, and the addresses that it measures. */

@@ -2,11 +2,11 @@ import type { RegionChangeRecord } from '#model/record/record.ts';
 import { readGroup, terminateInstance } from '../aws/group.ts';
 import { readActiveRegions } from '../aws/record.ts';
 import { unlessSilent } from '../aws/silentRegion.ts';
-import { stayingIds } from '../shared/decide/group.ts';
-import { listedNames } from '../shared/decide/memberReports.ts';
-import { mayQuorumNeed } from '../shared/decide/neededVoters.ts';
-import { describeMembers } from '../shared/queryAgents.ts';
-import { selectMembersIn } from '../shared/silence.ts';
+import { stayingIds } from '../cluster/decide/groupInstances.ts';
+import { listedNames } from '../cluster/decide/memberReports.ts';
+import { mayQuorumNeed } from '../cluster/decide/neededVoters.ts';
+import { describeMembers } from '../cluster/queryAgents.ts';
+import { selectMembersIn } from '../cluster/readRecordedMembers.ts';
 import type { SizedGroup, UnjoinedInstances } from './decide/unjoined.ts';
 import { lowerCapacity } from './lowerCapacity.ts';
 

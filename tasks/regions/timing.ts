@@ -7,11 +7,11 @@ import { readGroups } from '../aws/group.ts';
 import { privateAddresses } from '../aws/instances.ts';
 import { putTiming, readBootstrap, readTiming } from '../aws/record.ts';
 import { startCommand } from '../aws/runCommand.ts';
+import { stayingInstances } from '../cluster/decide/groupInstances.ts';
+import { failIfLost, unlessLost } from '../cluster/lostInstances.ts';
+import { commandId, withRedrives } from '../executions/decide/commandIds.ts';
+import { shortenLabel } from '../executions/shortenLabel.ts';
 import type { Handler } from '../operations.ts';
-import { commandId, withRedrives } from '../shared/decide/commandIds.ts';
-import { stayingInstances } from '../shared/decide/group.ts';
-import { shortenLabel } from '../shared/labels.ts';
-import { failIfLost, unlessLost } from '../shared/lostInstances.ts';
 import { selectMeasuringInstances } from './decide/measuringInstances.ts';
 import { judgeRoundTrips } from './decide/timing.ts';
 

@@ -2,16 +2,16 @@ import type { RotationRecord } from '#model/record/rotationRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
 import type { GroupState } from '../aws/group.ts';
 import { suspendProcesses } from '../aws/group.ts';
+import { whyMembersAreMissing } from '../cluster/decide/fullStrength.ts';
+import { stayingIds } from '../cluster/decide/groupInstances.ts';
+import { healthProblems, type MemberReport } from '../cluster/decide/memberReports.ts';
+import { readPlannedGroups } from '../cluster/lostInstances.ts';
+import { describeMembers, retryBetweenMembers } from '../cluster/queryAgents.ts';
+import { noteStep, renewLease } from '../lock/lease.ts';
+import { readOwnRecord, writeOwnRecord } from '../lock/operationRecord.ts';
 import { withPauseAsEnd } from '../maintenance/stops.ts';
 import type { Handler } from '../operations.ts';
-import { stayingIds } from '../shared/decide/group.ts';
-import { healthProblems, type MemberReport } from '../shared/decide/memberReports.ts';
-import { whyMembersAreMissing } from '../shared/decide/strength.ts';
-import { noteStep, renewLease } from '../shared/lease.ts';
-import { readPlannedGroups } from '../shared/lostInstances.ts';
-import { readOwnRecord, writeOwnRecord } from '../shared/operationRecord.ts';
-import { describeMembers, retryBetweenMembers } from '../shared/queryAgents.ts';
-import type { LockHolder } from '../shared/tasks.ts';
+import type { LockHolder } from '../sharedTasks.ts';
 import {
   countUsualMembers,
   findNextGroup,

@@ -12,10 +12,10 @@ import { readGroup, resumeProcesses, suspendProcesses } from '../aws/group.ts';
 import { describeImages, readImage, readNewestImage, writeImage } from '../aws/images.ts';
 import { listInstances } from '../aws/instances.ts';
 import { audit, readActiveRegions, readRotation } from '../aws/record.ts';
-import { stayingIds } from '../shared/decide/group.ts';
-import { renewLease } from '../shared/lease.ts';
-import { writeOwnRecord } from '../shared/operationRecord.ts';
-import type { LockHolder } from '../shared/tasks.ts';
+import { stayingIds } from '../cluster/decide/groupInstances.ts';
+import { renewLease } from '../lock/lease.ts';
+import { writeOwnRecord } from '../lock/operationRecord.ts';
+import type { LockHolder } from '../sharedTasks.ts';
 
 /** With both changes of the parameter, shorter than the Lambda function's timeout. */
 const launchMs = 40_000;

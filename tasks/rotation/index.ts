@@ -1,9 +1,9 @@
 /** The Lambda function of RotateInstances and Maintenance. */
 import { maintenance } from '../maintenance/index.ts';
-import { dispatch, type HandlersOf, type TaskEvent } from '../shared/dispatch.ts';
-import * as resumable from '../shared/resumable.ts';
-import * as underLock from '../shared/underLock.ts';
-import { warnOfClients } from '../shared/warnOfClients.ts';
+import { dispatch, type HandlersOf, type TaskEvent } from '../steps/dispatch.ts';
+import * as resumable from '../steps/resumable.ts';
+import * as underLock from '../steps/underLock.ts';
+import { warnOfClients } from '../steps/warnOfClients.ts';
 import { rotationInput } from './decide/rotationRequest.ts';
 import { withTrialCleanUp } from './imageTrial.ts';
 import { handler as judgeCluster } from './judgeCluster.ts';

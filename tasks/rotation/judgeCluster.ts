@@ -1,9 +1,9 @@
 import { readGroups } from '../aws/group.ts';
 import { readRotation } from '../aws/record.ts';
+import { seemsQuorumLost } from '../cluster/decide/lostQuorum.ts';
+import { healthProblems } from '../cluster/decide/memberReports.ts';
+import { describeMembers, retryTransientProblems } from '../cluster/queryAgents.ts';
 import type { Handler } from '../operations.ts';
-import { seemsQuorumLost } from '../shared/decide/lostQuorum.ts';
-import { healthProblems } from '../shared/decide/memberReports.ts';
-import { describeMembers, retryTransientProblems } from '../shared/queryAgents.ts';
 import { listSettledInAllGroups } from './decide/rotatedGroups.ts';
 
 /** Checks after a failure whether every remaining instance is a healthy member of one cluster. */

@@ -10,12 +10,12 @@ import {
   terminateInstance as terminateInGroup,
 } from '../aws/group.ts';
 import { audit, readRotation } from '../aws/record.ts';
+import { clampCapacity, stayingIds } from '../cluster/decide/groupInstances.ts';
+import { dismissInstance, dismissMember, readPlannedGroups } from '../cluster/lostInstances.ts';
+import { requireResumable } from '../halts/checkRedrive.ts';
+import { renewLease } from '../lock/lease.ts';
+import { readOwnRecord, writeOwnRecord } from '../lock/operationRecord.ts';
 import type { Handler } from '../operations.ts';
-import { clampCapacity, stayingIds } from '../shared/decide/group.ts';
-import { renewLease } from '../shared/lease.ts';
-import { dismissInstance, dismissMember, readPlannedGroups } from '../shared/lostInstances.ts';
-import { readOwnRecord, writeOwnRecord } from '../shared/operationRecord.ts';
-import { requireResumable } from '../shared/redrive.ts';
 import { withLeavingInstance } from './decide/balancing.ts';
 import { findRotatedGroup } from './decide/rotatedGroups.ts';
 import { buildFirstRecord } from './decide/rotationPlan.ts';

@@ -2,8 +2,8 @@
 
 import type { Replacement } from '#model/record/rotationRecord.ts';
 import type { RecordedMember } from '../bootstrap/tasks.ts';
-import { lockAccess, type Permissions, watchAccess } from '../shared/permissions.ts';
-import type { AgentTask, Caught, LockHolder, RedriveInput } from '../shared/tasks.ts';
+import { lockAccess, type Permissions, watchAccess } from '../permissions.ts';
+import type { AgentTask, Caught, LockHolder, RedriveInput } from '../sharedTasks.ts';
 
 export interface RotationTasks {
   checkRotation: { input: { request: unknown }; output: CheckedRotation };

@@ -1,11 +1,11 @@
 /** The Lambda function of MigrateToTls, RotateCertificateAuthority and ReconfigureMembers. */
 
 import { readGroups } from '../aws/group.ts';
-import { dispatch, type HandlersOf, type TaskEvent } from '../shared/dispatch.ts';
-import { chooseNextMember } from '../shared/nextMember.ts';
-import { resumeAndReleaseLock, suspendRebalancing } from '../shared/rebalancing.ts';
-import * as underLock from '../shared/underLock.ts';
-import { warnOfClients } from '../shared/warnOfClients.ts';
+import { chooseNextMember } from '../steps/awaitNextMember.ts';
+import { dispatch, type HandlersOf, type TaskEvent } from '../steps/dispatch.ts';
+import { resumeAndReleaseLock, suspendRebalancing } from '../steps/rebalancing.ts';
+import * as underLock from '../steps/underLock.ts';
+import { warnOfClients } from '../steps/warnOfClients.ts';
 import { authorityInput } from './decide/authorityRequest.ts';
 import { reconfigureTo } from './decide/memberSecurity.ts';
 import { tlsMigrationInput } from './decide/tlsMigrationRequest.ts';

@@ -4,15 +4,15 @@ import { clusterTransport } from '#model/security/transport.ts';
 import { environment, memberHealthyTimeoutMs } from '../aws/environment.ts';
 import { readGroups } from '../aws/group.ts';
 import { audit, readBootstrap, readTransport } from '../aws/record.ts';
+import { stayingIds } from '../cluster/decide/groupInstances.ts';
+import { readSettledFacts, retryTransientProblems, surveyMembers } from '../cluster/queryAgents.ts';
+import { readFacts } from '../cluster/readFacts.ts';
+import { securityCommandId } from '../executions/decide/commandIds.ts';
+import { lockProblems } from '../lock/decide/lockRules.ts';
+import { renewLease, startUnderLock } from '../lock/lease.ts';
+import { readLockFacts } from '../lock/lockHolder.ts';
+import { readOwnRecord, writeOwnRecord } from '../lock/operationRecord.ts';
 import type { Handler } from '../operations.ts';
-import { securityCommandId } from '../shared/decide/commandIds.ts';
-import { stayingIds } from '../shared/decide/group.ts';
-import { lockProblems } from '../shared/decide/lock.ts';
-import { renewLease, startUnderLock } from '../shared/lease.ts';
-import { readLockFacts } from '../shared/lockHolder.ts';
-import { readOwnRecord, writeOwnRecord } from '../shared/operationRecord.ts';
-import { readSettledFacts, retryTransientProblems, surveyMembers } from '../shared/queryAgents.ts';
-import { readFacts } from '../shared/readFacts.ts';
 import {
   buildBegunMigration,
   buildEndedMigration,

@@ -3,11 +3,11 @@ import { environment } from '../aws/environment.ts';
 import { readSettings } from '../aws/record.ts';
 import { isUpdateUnfinished, stackStatus } from '../aws/stacks.ts';
 import type { AuthorityState } from '../certificates/tasks.ts';
+import { readSettledFacts } from '../cluster/queryAgents.ts';
+import { readFacts } from '../cluster/readFacts.ts';
+import { lockProblems } from '../lock/decide/lockRules.ts';
+import { readLockFacts } from '../lock/lockHolder.ts';
 import type { Handler } from '../operations.ts';
-import { lockProblems } from '../shared/decide/lock.ts';
-import { readLockFacts } from '../shared/lockHolder.ts';
-import { readSettledFacts } from '../shared/queryAgents.ts';
-import { readFacts } from '../shared/readFacts.ts';
 import { authorityProblems, planAbandonedAuthority, planAuthorityRotation } from './decide/authorityPlan.ts';
 import type { AuthorityRotationPlan } from './tasks.ts';
 

@@ -2,8 +2,8 @@
 import type { TransportMode } from '#model/record/start.ts';
 import type { WantedSecurity } from '../../agent/protocol.ts';
 import type { AuthorityState, GenerationClients } from '../certificates/tasks.ts';
-import { commandAccess, lockAccess, type Permissions } from '../shared/permissions.ts';
-import type { AgentTask, LockHolder, NextMember } from '../shared/tasks.ts';
+import { commandAccess, lockAccess, type Permissions } from '../permissions.ts';
+import type { AgentTask, LockHolder, NextMember } from '../sharedTasks.ts';
 
 export interface TlsTasks {
   /** `previous`: member of the previous step. Empty for the first one. */

@@ -6,22 +6,22 @@ import { Fault } from '#model/reports/faults.ts';
 import { fallBackTo } from '../../agent/host/errors.ts';
 import { readGroups } from '../aws/group.ts';
 import { readSettings, readUpgrade } from '../aws/record.ts';
-import type { Handler } from '../operations.ts';
-import { checkStrength, watchMembers } from '../shared/afterLoss.ts';
 import {
   listAlarmProblems,
   nameAlarms,
   warnOfMissingData,
   warnOfShortWindow,
   warnOfSlowAlarms,
-} from '../shared/decide/alarmStates.ts';
-import { stayingIds } from '../shared/decide/group.ts';
-import type { MemberReport } from '../shared/decide/memberReports.ts';
-import { amendLock, renewLease } from '../shared/lease.ts';
-import { readOwnRecord, writeOwnRecord } from '../shared/operationRecord.ts';
-import { describeMembers } from '../shared/queryAgents.ts';
-import { readAlarmStates } from '../shared/readAlarmStates.ts';
-import type { LockHolder } from '../shared/tasks.ts';
+} from '../cluster/decide/alarmStates.ts';
+import { stayingIds } from '../cluster/decide/groupInstances.ts';
+import type { MemberReport } from '../cluster/decide/memberReports.ts';
+import { describeMembers } from '../cluster/queryAgents.ts';
+import { readAlarmStates } from '../cluster/readAlarmStates.ts';
+import { checkStrength, watchMembers } from '../halts/continueAfterLoss.ts';
+import { amendLock, renewLease } from '../lock/lease.ts';
+import { readOwnRecord, writeOwnRecord } from '../lock/operationRecord.ts';
+import type { Handler } from '../operations.ts';
+import type { LockHolder } from '../sharedTasks.ts';
 import { chooseBakeSeconds, continueBake, withBakeTimes, withoutBakeTimes } from './decide/alarmGate.ts';
 import { withWarnings } from './decide/summaries.ts';
 import type { UpgradeFacts } from './decide/upgradeFacts.ts';

@@ -1,15 +1,15 @@
 /** The Lambda function of RollingUpgrade and UpgradeHop. */
 
+import { withSummary } from '../executions/decide/withSummary.ts';
+import { withWaysOut } from '../halts/haltFacts.ts';
 import type { Handler } from '../operations.ts';
 import { replacement } from '../rotation/replacement.ts';
-import { withSummary } from '../shared/decide/withSummary.ts';
-import { dispatch, type HandlersOf, type TaskEvent } from '../shared/dispatch.ts';
-import { withWaysOut } from '../shared/haltFacts.ts';
-import { resumeAndReleaseLock } from '../shared/rebalancing.ts';
-import * as resumable from '../shared/resumable.ts';
-import { handler as storeRelease } from '../shared/storeRelease.ts';
-import * as underLock from '../shared/underLock.ts';
-import { warnOfClients } from '../shared/warnOfClients.ts';
+import { dispatch, type HandlersOf, type TaskEvent } from '../steps/dispatch.ts';
+import { resumeAndReleaseLock } from '../steps/rebalancing.ts';
+import * as resumable from '../steps/resumable.ts';
+import { handler as storeRelease } from '../steps/storeRelease.ts';
+import * as underLock from '../steps/underLock.ts';
+import { warnOfClients } from '../steps/warnOfClients.ts';
 import { checkAlarms, checkAlarmsAndStrength } from './alarmGate.ts';
 import { handler as chooseHop } from './chooseHop.ts';
 import { summarizePlan } from './decide/summaries.ts';

@@ -7,14 +7,14 @@ import { holdsLock } from '#model/rules/lockRules.ts';
 import { compareVersions } from '#model/versions/versions.ts';
 import { readGroups } from '../aws/group.ts';
 import { readLock, readUpgrade } from '../aws/record.ts';
+import { mayContinueAfter } from '../cluster/decide/fullStrength.ts';
+import { stayingIds } from '../cluster/decide/groupInstances.ts';
+import { surveyMembers } from '../cluster/queryAgents.ts';
+import { explain } from '../executions/decide/explainError.ts';
+import { findLoss } from '../halts/continueAfterLoss.ts';
+import { renewLease } from '../lock/lease.ts';
 import type { Handler } from '../operations.ts';
-import { findLoss } from '../shared/afterLoss.ts';
-import { explain } from '../shared/decide/explanation.ts';
-import { stayingIds } from '../shared/decide/group.ts';
-import { mayContinueAfter } from '../shared/decide/strength.ts';
-import { renewLease } from '../shared/lease.ts';
-import { surveyMembers } from '../shared/queryAgents.ts';
-import type { LockHolder } from '../shared/tasks.ts';
+import type { LockHolder } from '../sharedTasks.ts';
 import { listRevivedBy } from './decide/revival.ts';
 
 /** Leaves the task the time for its own queries. */

@@ -5,10 +5,10 @@
 import { hopBackup } from '#model/rules/deadlines.ts';
 import type { CommandName, Commands } from '../../agent/protocol.ts';
 import { memberHealthyTimeoutMs } from '../aws/environment.ts';
+import { hopCommandId, nameHopBackup } from '../executions/decide/commandIds.ts';
 import type { Handler } from '../operations.ts';
-import { commandMember } from '../shared/commandMember.ts';
-import { hopCommandId, nameHopBackup } from '../shared/decide/commandIds.ts';
-import type { AgentTask } from '../shared/tasks.ts';
+import type { AgentTask } from '../sharedTasks.ts';
+import { commandMember } from '../steps/commandMember.ts';
 import type { HopMember } from './tasks.ts';
 
 /** Installs the hop's release in addition to the running one. Its state reaches all members at once, as a revival must. */

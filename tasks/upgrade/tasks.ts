@@ -1,8 +1,8 @@
 /** Tasks of RollingUpgrade and UpgradeHop. Hops that replace instances also call tasks of `rotation`. */
 import type { ReportedVersion } from '../../agent/protocol.ts';
+import { lockAccess, type Permissions, watchAccess } from '../permissions.ts';
 import { type CheckedRotation, replacementTasks } from '../rotation/tasks.ts';
-import { lockAccess, type Permissions, watchAccess } from '../shared/permissions.ts';
-import type { AgentTask, HealthReport, LockHolder, NextMember, RedriveInput } from '../shared/tasks.ts';
+import type { AgentTask, HealthReport, LockHolder, NextMember, RedriveInput } from '../sharedTasks.ts';
 
 export interface UpgradeTasks {
   checkUpgrade: { input: { request: unknown }; output: CheckedUpgrade };

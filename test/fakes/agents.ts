@@ -4,8 +4,8 @@ import type { CommandEnvelope, MeasuredValues, OldClusterSurvey, Survey } from '
 import type { LocalRegion } from '../../infra/local/aws/localAws.ts';
 import { documents } from '../../infra/local/aws/wire/documents.ts';
 import { AwsError } from '../../infra/local/aws/wire/service.ts';
+import { surveyOf } from '../tasks/cluster/decide/surveys.ts';
 import type { Seen } from '../tasks/rotation/decide/rotationFacts.ts';
-import { surveyOf } from '../tasks/shared/decide/surveys.ts';
 import { pass } from './time.ts';
 
 export interface Agent extends Seen, Partial<Survey> {

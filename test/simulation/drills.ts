@@ -7,7 +7,7 @@ import { imagesOf } from '../../infra/local/aws/ec2/images.ts';
 import { signalProcesses } from '../../infra/local/aws/ec2/processes.ts';
 import type { Disturbance } from '../../infra/local/aws/wire/disturbanceRules.ts';
 import type { DrillPlan, DrillReport } from '../../tasks/drill/tasks.ts';
-import type { TaskEvent } from '../../tasks/shared/dispatch.ts';
+import type { TaskEvent } from '../../tasks/steps/dispatch.ts';
 import { createdCluster, succeeds, type TestCluster, within } from '../cluster/support/cluster.ts';
 import {
   type Drilled,

@@ -7,7 +7,7 @@ import { findProgrammingError } from '../../agent/host/errors.ts';
 import type { LocalAws } from '../../infra/local/aws/localAws.ts';
 import { buildableVersions } from '../../infra/local/etcd/build.ts';
 import { cachePath } from '../../infra/local/etcd/resolve.ts';
-import { findMemberName, type TaskEvent } from '../../tasks/shared/dispatch.ts';
+import { findMemberName, type TaskEvent } from '../../tasks/steps/dispatch.ts';
 import { createConditions } from './conditions.ts';
 import type { Cluster } from './etcdCluster.ts';
 import { etcdProgram, simulatedBinary } from './etcdServer.ts';

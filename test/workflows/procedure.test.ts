@@ -1,7 +1,7 @@
 /** The graphs read like the procedure. The definitions run in the local AWS, with scripted tasks. */
 import { expect, test } from '@jest/globals';
 import { parseSettings } from '../../infra/cdk/settings/settings.ts';
-import type { TaskEvent } from '../../tasks/shared/dispatch.ts';
+import type { TaskEvent } from '../../tasks/steps/dispatch.ts';
 import { plainHop } from '../../tasks/upgrade/decide/hop.ts';
 import type { MemberChoice } from '../../tasks/upgrade/tasks.ts';
 import { openStates } from '../infra/local/aws/stepfunctions/fixture.ts';

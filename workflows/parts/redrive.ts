@@ -7,7 +7,7 @@
  *       -> Take the lock again [and the operation's work]
  *
  * A redrive repeats the last state. A Fail state would fail again, so the halt is a task. In an execution that was
- * stopped, the repeated task refuses its stale input (tasks/shared/redrive.ts), and that failure leads here too.
+ * stopped, the repeated task refuses its stale input (tasks/halts/checkRedrive.ts), and that failure leads here too.
  */
 import { Choice, Condition, type IChainable, JsonPath, Pass } from 'aws-cdk-lib/aws-stepfunctions';
 import type { LambdaInvoke } from 'aws-cdk-lib/aws-stepfunctions-tasks';

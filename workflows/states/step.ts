@@ -161,7 +161,7 @@ function formatUniqueName(name: string): string {
   return JsonPath.format(`${name.replaceAll(placeholder, '{}')}-{}`, ...values, JsonPath.uuid());
 }
 
-/** Returns the event of `tasks/shared/dispatch.ts`. */
+/** Returns the event of `tasks/steps/dispatch.ts`. */
 function buildEvent(task: TaskName, payload: object, isInternal: boolean): TaskInput {
   const parent = isInternal && { parent: '$$.Execution.Input' };
   const caller = renderPaths({ state: '$$.State.Name', execution, redrives, ...parent });

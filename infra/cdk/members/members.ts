@@ -6,7 +6,7 @@ import { PolicyStatement, type Role } from 'aws-cdk-lib/aws-iam';
 import type { CfnDocument } from 'aws-cdk-lib/aws-ssm';
 import { oldNameTypes } from '#model/dns/oldNames.ts';
 import type { Capacity } from '../../../tasks/aws/group.ts';
-import { mostMembers } from '../../../tasks/shared/decide/memberCounts.ts';
+import { mostMembers } from '../../../tasks/cluster/decide/memberCounts.ts';
 import { type CapacityProps, setCapacity } from '../customResources/capacity.ts';
 import type { AgentRelease } from '../customResources/deployment.ts';
 import { certifierName, namedArn } from '../names.ts';

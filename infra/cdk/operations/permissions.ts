@@ -1,9 +1,9 @@
 /** The policy statements of each permission of the tasks. */
 
 import { ArnFormat, Fn, Token } from 'aws-cdk-lib';
+import { imageParameter, imageRoles } from '../../../tasks/aws/imageParameters.ts';
+import type { Permission } from '../../../tasks/permissions.ts';
 import { parseSnapshotUrl } from '../../../tasks/recovery/decide/snapshotRules.ts';
-import { imageParameter, imageRoles } from '../../../tasks/shared/imageParameters.ts';
-import type { Permission } from '../../../tasks/shared/permissions.ts';
 import { documentName } from '../names.ts';
 import {
   allowing,

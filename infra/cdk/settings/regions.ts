@@ -1,8 +1,8 @@
 /** Checks the setting `regions`, which lists the regions of a cluster. The home region is first. */
 
+import { mostMembers } from '../../../tasks/cluster/decide/memberCounts.ts';
+import { type ListedRegion, listPairs } from '../../../tasks/cluster/decide/regionStacks.ts';
 import { overlap } from '../../../tasks/input/ipv4Blocks.ts';
-import { mostMembers } from '../../../tasks/shared/decide/memberCounts.ts';
-import { type ListedRegion, listPairs } from '../../../tasks/shared/decide/regionStacks.ts';
 import { findOtherRegions, findSubnetsAlone } from './contradictions.ts';
 import { isOfOtherRegion } from './tokens.ts';
 

@@ -8,6 +8,7 @@ import { leaseChoices } from '#model/data/leases.ts';
 import { largestQuotaMiB } from '#model/process/tuning.ts';
 import { laterDefaults } from '#model/record/clusterSettings.ts';
 import { latestPatch } from '#model/versions/minors.ts';
+import { mostMembers } from '../../../tasks/cluster/decide/memberCounts.ts';
 import {
   boolean,
   choice,
@@ -25,7 +26,6 @@ import { release } from '../../../tasks/input/versionReaders.ts';
 import { windowText } from '../../../tasks/maintenance/decide/window.ts';
 import { doubtKinds } from '../../../tasks/recovery/decide/doubtfulData.ts';
 import { parseSnapshotUrl, snapshotUrlForm } from '../../../tasks/recovery/decide/snapshotRules.ts';
-import { mostMembers } from '../../../tasks/shared/decide/memberCounts.ts';
 import { accountFields, regionFields } from './accountSettings.ts';
 import { adoptionFields } from './adoptionSettings.ts';
 import { alarmGateFields } from './alarmGateSettings.ts';

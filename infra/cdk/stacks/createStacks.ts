@@ -3,7 +3,7 @@
 import { CfnOutput, type Environment, Stack, type StackProps, type Stage } from 'aws-cdk-lib';
 import type { Construct } from 'constructs';
 import { Fault } from '#model/reports/faults.ts';
-import { listPairs } from '../../../tasks/shared/decide/regionStacks.ts';
+import { listPairs } from '../../../tasks/cluster/decide/regionStacks.ts';
 import { stackNames } from '../names.ts';
 import { connectNetworks, type Site } from '../network/network.ts';
 import { findCopyAtHome, findOtherRegions } from '../settings/contradictions.ts';

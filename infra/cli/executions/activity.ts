@@ -2,7 +2,7 @@
 
 import { type HistoryEvent, paginateGetExecutionHistory, type SFNClient } from '@aws-sdk/client-sfn';
 import type { BakeTime } from '#model/record/alarmGate.ts';
-import { nameAlarms } from '../../../tasks/shared/decide/alarmStates.ts';
+import { nameAlarms } from '../../../tasks/cluster/decide/alarmStates.ts';
 import { isBakeState, isPauseState } from '../../../workflows/states/stateNames.ts';
 import type { Activity } from '../status/facts.ts';
 import { pauseSeconds, stepOf } from '../upgrade/steps.ts';

@@ -1,5 +1,5 @@
 /** The names of the executions that the commands start. Pure. */
-import { toExecutionName } from '../../../tasks/shared/decide/executionName.ts';
+import { toExecutionName } from '../../../tasks/executions/decide/executionNames.ts';
 import type { Request } from '../operations/request.ts';
 
 /** Begins the names of dry runs, because a list of executions does not show their input. */

@@ -1,7 +1,7 @@
 /** Shows what a long step waits for. The history of an execution has no event during it, so this queries the agents. */
 
 import { read, readLock, readSettings } from '../../../tasks/aws/record.ts';
-import { getMachineName, isOwnStep } from '../../../tasks/shared/decide/executionName.ts';
+import { getMachineName, isOwnStep } from '../../../tasks/executions/decide/executionNames.ts';
 import { awaitsBackup, isBakeState, isPauseState } from '../../../workflows/states/stateNames.ts';
 import { type Outputs, output } from '../shared/outputs.ts';
 import type { Screen } from '../shared/screen.ts';

@@ -42,7 +42,7 @@ export function entryOf({ timestamp = 0, logStreamName = '', message: text = '' 
 function ofTask(text: string): Omit<Entry, 'time' | 'source'> | null {
   const stack = parseLoggedStack(text);
   if (stack !== null) return { instance: null, level: 'error', message: programmingErrorEvent, fields: { stack } };
-  // The line of tasks/shared/dispatch.ts.
+  // The line of tasks/steps/dispatch.ts.
   const { execution, state, outcome, member, ms, _aws } = parseObject(text) ?? {};
   if (_aws !== undefined) return null;
   if (typeof outcome === 'string') {

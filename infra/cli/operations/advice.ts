@@ -4,7 +4,7 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import type { WayOut } from '../../../tasks/shared/decide/wayOut.ts';
+import type { WayOut } from '../../../tasks/advice/decide/wayOut.ts';
 import type { Plan } from '../shared/form.ts';
 import { shellWords } from '../shared/text.ts';
 import { type Input, type Operation, type OperationName, operations } from './table.ts';

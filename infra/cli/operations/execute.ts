@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DescribeExecutionCommand, SFNClient } from '@aws-sdk/client-sfn';
 import { readBackup } from '../../../tasks/aws/record.ts';
-import { readPauseWarnings } from '../../../tasks/shared/pauses.ts';
+import { readPauseWarnings } from '../../../tasks/cluster/readPauses.ts';
 import { awaitsBackup, isSuccessorState } from '../../../workflows/states/stateNames.ts';
 import { createBackupProgress } from '../executions/backupProgress.ts';
 import type { Ended } from '../executions/follow.ts';

@@ -1,5 +1,5 @@
 /** Describes an execution that has not succeeded, for a terminal. */
-import { splitSummary, withoutLockAdvice } from '../../../tasks/shared/decide/explanation.ts';
+import { splitSummary, withoutLockAdvice } from '../../../tasks/executions/decide/explainError.ts';
 import { labelledLines, type Outcome, paragraphs, sentence } from '../shared/form.ts';
 import { commandLine } from '../shared/options.ts';
 import { inCommandWords, type Typed } from './advice.ts';

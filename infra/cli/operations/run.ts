@@ -79,7 +79,7 @@ function describeDryRun(request: Request, planned: Result) {
   const { plan, idle } = viewOf(request.name);
   if (plan === undefined) throw new Error(`${request.machine} has no dry run`);
   const context = contextOf(request, planned);
-  // Every plan can have warnings (tasks/shared/warnOfClients.ts). A view only sets them to add its own.
+  // Every plan can have warnings (tasks/steps/warnOfClients.ts). A view only sets them to add its own.
   const { warnings } = planned.output as Pick<Plan, 'warnings'>;
   return {
     idle: idle?.(planned.output, context) ?? null,

@@ -1,6 +1,6 @@
 /** The commands that end a halted execution. */
 
-import { isUnlock } from '../../../tasks/shared/decide/wayOut.ts';
+import { isUnlock } from '../../../tasks/advice/decide/wayOut.ts';
 import { wrapped } from '../shared/form.ts';
 import type { Outputs } from '../shared/outputs.ts';
 import type { StatusFacts } from '../status/facts.ts';

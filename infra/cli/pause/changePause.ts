@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { beginPause, describeForAudit, type PauseRequest, type ScopedPause } from '#model/record/pause.ts';
 import { hasEnded } from '../../../tasks/aws/executions.ts';
 import { audit, putPause, readActiveRegions, readLock, readSettings } from '../../../tasks/aws/record.ts';
-import { readPauses } from '../../../tasks/shared/pauses.ts';
+import { readPauses } from '../../../tasks/cluster/readPauses.ts';
 import { callerArn } from '../clientCertificate/ask.ts';
 import { refusal } from '../shared/options.ts';
 import { type Outputs, output, useForTasks } from '../shared/outputs.ts';

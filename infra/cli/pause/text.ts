@@ -1,7 +1,7 @@
 /** The result of `pause` and `resume`. Pure. */
 
 import { describePause, type ScopedPause } from '#model/record/pause.ts';
-import { isOwnStep } from '../../../tasks/shared/decide/executionName.ts';
+import { isOwnStep } from '../../../tasks/executions/decide/executionNames.ts';
 import { formatStopCommand } from '../executions/names.ts';
 
 /** What `--json` prints. */

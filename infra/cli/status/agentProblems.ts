@@ -4,7 +4,7 @@ import type { Problem } from '#model/reports/problems.ts';
 import { mayAdviseRecovery, type RecoveryVerdict } from '#model/rules/assessment.ts';
 import { findLockOut } from '#model/rules/lockedOut.ts';
 import type { Description } from '../../../agent/protocol.ts';
-import { assessCluster, toSeenCluster } from '../../../tasks/shared/decide/clusterPicture.ts';
+import { assessCluster, toSeenCluster } from '../../../tasks/cluster/decide/clusterPicture.ts';
 import { withoutConsequences } from './causes.ts';
 import { ofLargeLogs } from './largeLog.ts';
 

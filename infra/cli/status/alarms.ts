@@ -1,6 +1,6 @@
 /** Describes the alarms in the status. They are minutes behind the cluster, so they do not change the exit code. Pure. */
 
-import { parseAlarmName } from '../../../tasks/shared/decide/alarmStates.ts';
+import { parseAlarmName } from '../../../tasks/cluster/decide/alarmStates.ts';
 import type { StatusFacts } from './facts.ts';
 
 export function describeAlarmsOn({

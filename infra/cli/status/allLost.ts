@@ -1,6 +1,6 @@
 /** Recognizes a cluster that has lost all members. No agent reports that, since none of them is a member. Pure. */
 import type { Problem } from '#model/reports/problems.ts';
-import { waitsToJoin } from '../../../tasks/shared/decide/clusterPicture.ts';
+import { waitsToJoin } from '../../../tasks/cluster/decide/clusterPicture.ts';
 import { isUnread, type StatusFacts } from './facts.ts';
 
 /** Returns no problem if any instance may still have a member: an agent or a region that does not answer proves nothing. */

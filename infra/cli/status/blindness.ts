@@ -2,7 +2,7 @@
 import type { Problem } from '#model/reports/problems.ts';
 import type { Assessment } from '#model/rules/assessment.ts';
 import type { Description } from '../../../agent/protocol.ts';
-import { isBlind, lacksLeader } from '../../../tasks/shared/decide/clusterPicture.ts';
+import { isBlind, lacksLeader } from '../../../tasks/cluster/decide/clusterPicture.ts';
 import type { GroupFacts } from './facts.ts';
 
 /**

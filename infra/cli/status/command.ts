@@ -1,6 +1,6 @@
 /** `etcd-appliance status`: shows the state and the problems of a cluster on AWS or on this machine. */
 
-import { listBrokenLinks } from '../../../tasks/shared/decide/brokenLinks.ts';
+import { listBrokenLinks } from '../../../tasks/cluster/decide/brokenLinks.ts';
 import { formatCommand, inCommandWords, type Typed } from '../operations/advice.ts';
 import { listWayLines } from '../operations/waysOut.ts';
 import {

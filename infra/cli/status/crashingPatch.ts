@@ -1,9 +1,9 @@
 /** Advises the return from a patch release on which members crash. Unlike a recovery, it keeps every write. Pure. */
 
 import type { Problem } from '#model/reports/problems.ts';
-import { assessCluster } from '../../../tasks/shared/decide/clusterPicture.ts';
-import { buildWaitForRegions, listRecoveryWithout } from '../../../tasks/shared/decide/silence.ts';
-import { formatWays, type WayOut } from '../../../tasks/shared/decide/wayOut.ts';
+import { formatWays, type WayOut } from '../../../tasks/advice/decide/wayOut.ts';
+import { buildWaitForRegions, listRecoveryWithout } from '../../../tasks/advice/decide/waysWithoutRegion.ts';
+import { assessCluster } from '../../../tasks/cluster/decide/clusterPicture.ts';
 import { buildReturn, type CrashingPatch, findSuspectedPatch } from '../../../tasks/upgrade/decide/revival.ts';
 import type { StatusFacts } from './facts.ts';
 import { listReports } from './reports.ts';

@@ -13,11 +13,11 @@ import type { Problem } from '#model/reports/problems.ts';
 import type { CertifiedClient } from '#model/security/clientCertificates.ts';
 import type { TakenBack } from '#model/security/transport.ts';
 import type { Description } from '../../../agent/protocol.ts';
+import type { HaltedOperation, Silence } from '../../../tasks/advice/decide/wayOut.ts';
+import type { AlarmStates } from '../../../tasks/cluster/decide/alarmStates.ts';
+import type { RecordedMembers, SilentPlace } from '../../../tasks/cluster/decide/clusterPicture.ts';
+import type { ListedRegion } from '../../../tasks/cluster/decide/regionStacks.ts';
 import type { Layout } from '../../../tasks/regions/tasks.ts';
-import type { AlarmStates } from '../../../tasks/shared/decide/alarmStates.ts';
-import type { RecordedMembers, SilentPlace } from '../../../tasks/shared/decide/clusterPicture.ts';
-import type { ListedRegion } from '../../../tasks/shared/decide/regionStacks.ts';
-import type { HaltedOperation, Silence } from '../../../tasks/shared/decide/wayOut.ts';
 import type { ClusterAlarm } from '../shared/clusterAlarm.ts';
 
 export interface StatusFacts {

@@ -12,9 +12,9 @@ import {
   lacksLeader,
   listCurrentMembers,
   waitsToJoin,
-} from '../../../tasks/shared/decide/clusterPicture.ts';
-import { isHeld } from '../../../tasks/shared/decide/group.ts';
-import { parseTransitionTime } from '../../../tasks/shared/decide/transitionTime.ts';
+} from '../../../tasks/cluster/decide/clusterPicture.ts';
+import { isHeld } from '../../../tasks/cluster/decide/groupInstances.ts';
+import { parseTransitionTime } from '../../../tasks/cluster/decide/transitionTime.ts';
 import type { GroupFacts, InstanceFacts, StatusFacts, Warning } from './facts.ts';
 
 export type HostFacts = Pick<StatusFacts, 'at' | 'group'>;

@@ -1,6 +1,6 @@
 /** Reports the broken links between members, and keeps the members at their ends from being called sick. Pure. */
 import type { Problem } from '#model/reports/problems.ts';
-import { describeBrokenLinks, listCutOffMembers } from '../../../tasks/shared/decide/brokenLinks.ts';
+import { describeBrokenLinks, listCutOffMembers } from '../../../tasks/cluster/decide/brokenLinks.ts';
 import type { GroupFacts, StatusFacts, Warning } from './facts.ts';
 
 export function findLinkProblems({ instances }: GroupFacts): readonly Problem[] {

@@ -1,17 +1,17 @@
 /** Reports the regions that do not answer or were given up, and the ways back to full strength. Pure. */
 
 import type { Problem } from '#model/reports/problems.ts';
-import { listStepsAfterGivingUp } from '../../../tasks/regions/decide/nextSteps.ts';
-import { isEvenInOneRegion, whyLayoutIsRefused } from '../../../tasks/regions/decide/regionLayout.ts';
-import { assessCluster } from '../../../tasks/shared/decide/clusterPicture.ts';
-import { listCounts, sumMembers } from '../../../tasks/shared/decide/memberCounts.ts';
+import { formatWays, type WayOut } from '../../../tasks/advice/decide/wayOut.ts';
 import {
   buildGivingUp,
   chooseRemainder,
   describeSilence,
   listWaysOfSilence,
-} from '../../../tasks/shared/decide/silence.ts';
-import { formatWays, type WayOut } from '../../../tasks/shared/decide/wayOut.ts';
+} from '../../../tasks/advice/decide/waysWithoutRegion.ts';
+import { assessCluster } from '../../../tasks/cluster/decide/clusterPicture.ts';
+import { listCounts, sumMembers } from '../../../tasks/cluster/decide/memberCounts.ts';
+import { listStepsAfterGivingUp } from '../../../tasks/regions/decide/nextSteps.ts';
+import { isEvenInOneRegion, whyLayoutIsRefused } from '../../../tasks/regions/decide/regionLayout.ts';
 import { countText } from '../shared/text.ts';
 import type { StatusFacts, Warning } from './facts.ts';
 

@@ -1,8 +1,8 @@
 /** Says what happens to a member that was lost while an operation holds the lock. Pure. */
 
 import { regionOfZone } from '#model/rules/regions.ts';
-import { replacesLostMembers } from '../../../tasks/shared/decide/haltSummary.ts';
-import { describeLost, mayPlanAgain } from '../../../tasks/shared/decide/strength.ts';
+import { replacesLostMembers } from '../../../tasks/advice/decide/haltSummary.ts';
+import { describeLost, mayPlanAgain } from '../../../tasks/cluster/decide/fullStrength.ts';
 import { isSuccessorState } from '../../../workflows/states/stateNames.ts';
 import type { StatusFacts, Warning } from './facts.ts';
 

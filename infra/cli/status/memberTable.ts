@@ -1,7 +1,7 @@
 /** The table of the members on a terminal: every voter, wherever it is, and the instances that do not vote. */
 import { regionOfZone } from '#model/rules/regions.ts';
-import { listCutOffMembers } from '../../../tasks/shared/decide/brokenLinks.ts';
-import { isStopped } from '../../../tasks/shared/decide/clusterPicture.ts';
+import { listCutOffMembers } from '../../../tasks/cluster/decide/brokenLinks.ts';
+import { isStopped } from '../../../tasks/cluster/decide/clusterPicture.ts';
 import { paint, type Style } from '../shared/colour.ts';
 import { shortName } from '../shared/memberNames.ts';
 import { table } from '../shared/text.ts';

@@ -1,7 +1,7 @@
 /** The way to one release of etcd, after an upgrade was abandoned. Pure. */
 
 import { compareVersions } from '#model/versions/versions.ts';
-import type { WayOut } from '../../../tasks/shared/decide/wayOut.ts';
+import type { WayOut } from '../../../tasks/advice/decide/wayOut.ts';
 import type { StatusFacts } from './facts.ts';
 
 /** An upgrade needs the lock, every region and healthy members. Not every hop can go back, so it leads to the newest. */

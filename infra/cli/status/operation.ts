@@ -2,7 +2,7 @@
 
 import { SFNClient } from '@aws-sdk/client-sfn';
 import { readEnd } from '../../../tasks/aws/executions.ts';
-import { readHaltedOperation } from '../../../tasks/shared/haltedOperation.ts';
+import { readHaltedOperation } from '../../../tasks/halts/haltedOperation.ts';
 import { readActivity } from '../executions/activity.ts';
 import { splitCause } from '../operations/failure.ts';
 import type { InstanceFacts, StatusFacts } from './facts.ts';

@@ -3,8 +3,8 @@
 import type { LockRecord, MembershipTurn } from '#model/record/record.ts';
 import { describeDiagnosis, isTelling } from '#model/reports/diagnosisText.ts';
 import { type Description, stepRemedy } from '../../../agent/protocol.ts';
-import { listCurrentMembers } from '../../../tasks/shared/decide/clusterPicture.ts';
-import { replacesLostMembers } from '../../../tasks/shared/decide/haltSummary.ts';
+import { replacesLostMembers } from '../../../tasks/advice/decide/haltSummary.ts';
+import { listCurrentMembers } from '../../../tasks/cluster/decide/clusterPicture.ts';
 import type { InstanceFacts, OperationWait } from './facts.ts';
 
 type Instance = Pick<InstanceFacts, 'instanceId' | 'lifecycleState' | 'agent'>;

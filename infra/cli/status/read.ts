@@ -26,10 +26,10 @@ import {
   readUpgrade,
 } from '../../../tasks/aws/record.ts';
 import { recordSetsBelow } from '../../../tasks/aws/recordSets.ts';
+import { readAlarmStates } from '../../../tasks/cluster/readAlarmStates.ts';
+import { readPauses } from '../../../tasks/cluster/readPauses.ts';
 import { describeUnlikelyPrefixes } from '../../../tasks/input/unlikelyKeys.ts';
 import { readStop } from '../../../tasks/maintenance/stops.ts';
-import { readPauses } from '../../../tasks/shared/pauses.ts';
-import { readAlarmStates } from '../../../tasks/shared/readAlarmStates.ts';
 import { type Outputs, output, useForTasks } from '../shared/outputs.ts';
 import { describeAgent } from './agent.ts';
 import { readUnrestorable } from './archiveGaps.ts';

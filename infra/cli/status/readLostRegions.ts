@@ -2,8 +2,8 @@
 
 import type { ClusterSettings } from '#model/record/clusterSettings.ts';
 import { regionOfZone } from '#model/rules/regions.ts';
-import { findSilence } from '../../../tasks/shared/decide/silence.ts';
-import { readRecordedMembers } from '../../../tasks/shared/silence.ts';
+import { findSilence } from '../../../tasks/advice/decide/waysWithoutRegion.ts';
+import { readRecordedMembers } from '../../../tasks/cluster/readRecordedMembers.ts';
 import type { StatusFacts } from './facts.ts';
 
 /** The answers of the regions that were not given up. */

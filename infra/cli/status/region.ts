@@ -1,7 +1,7 @@
 /** The status of the members in one region other than the home, from their agents alone. Pure. */
 import type { Problem } from '#model/reports/problems.ts';
 import { listHealthReasons } from '#model/reports/reasons.ts';
-import { assessCluster, isStopped, lacksLeader } from '../../../tasks/shared/decide/clusterPicture.ts';
+import { assessCluster, isStopped, lacksLeader } from '../../../tasks/cluster/decide/clusterPicture.ts';
 import type { InstanceFacts } from './facts.ts';
 import { toSeenPart } from './service.ts';
 

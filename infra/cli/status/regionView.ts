@@ -1,7 +1,7 @@
 /** Formats the status of one region other than the home. Pure. */
 
 import { quorum } from '#model/rules/membership.ts';
-import { listCurrentMembers } from '../../../tasks/shared/decide/clusterPicture.ts';
+import { listCurrentMembers } from '../../../tasks/cluster/decide/clusterPicture.ts';
 import { labelledLines, type Outcome, paragraphs, wrapped } from '../shared/form.ts';
 import { commandLine } from '../shared/options.ts';
 import { durationText, table } from '../shared/text.ts';

@@ -1,4 +1,4 @@
-import { listedNames, type MemberReport } from '../../../tasks/shared/decide/memberReports.ts';
+import { listedNames, type MemberReport } from '../../../tasks/cluster/decide/memberReports.ts';
 import type { StatusFacts } from './facts.ts';
 
 /** Returns the agents' answers as the tasks see them, so that advice can use the rules of the plans. */

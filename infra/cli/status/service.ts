@@ -6,7 +6,7 @@ import {
   isStandIn,
   type SeenCluster,
   type SeenInstance,
-} from '../../../tasks/shared/decide/clusterPicture.ts';
+} from '../../../tasks/cluster/decide/clusterPicture.ts';
 
 export interface Service {
   /** Null: unknown. */

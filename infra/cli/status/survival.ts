@@ -9,7 +9,7 @@ import {
   type Survival,
   spreadEvenly,
 } from '#model/rules/layout.ts';
-import { assessCluster } from '../../../tasks/shared/decide/clusterPicture.ts';
+import { assessCluster } from '../../../tasks/cluster/decide/clusterPicture.ts';
 import { countText } from '../shared/text.ts';
 import type { StatusFacts, Warning } from './facts.ts';
 import { hostActionsPage } from './hosts.ts';

@@ -1,7 +1,7 @@
 /** The status on a terminal. The problems and the verdict stand at the end, where they stay in sight. */
 
 import type { Problem } from '#model/reports/problems.ts';
-import { isStopped } from '../../../tasks/shared/decide/clusterPicture.ts';
+import { isStopped } from '../../../tasks/cluster/decide/clusterPicture.ts';
 import { dryRunPrefix } from '../executions/names.ts';
 import { inCommandWords, type Typed } from '../operations/advice.ts';
 import { waysOutLines } from '../operations/text.ts';

@@ -1,15 +1,15 @@
 /** The ways out while no operation has halted: back to a quorum, or on without a region. Pure. */
 
 import { isDormant } from '#model/record/dormant.ts';
-import { assessCluster } from '../../../tasks/shared/decide/clusterPicture.ts';
-import { adviseToStop } from '../../../tasks/shared/decide/lock.ts';
-import { buildWaitForRegions, listWaysOfSilence } from '../../../tasks/shared/decide/silence.ts';
-import { buildWait, type WayOut } from '../../../tasks/shared/decide/wayOut.ts';
+import { buildWait, type WayOut } from '../../../tasks/advice/decide/wayOut.ts';
 import {
   buildWaitForQuorum,
   isWithoutOwnQuorum,
   listWaysToRecovery,
-} from '../../../tasks/shared/decide/waysToQuorum.ts';
+} from '../../../tasks/advice/decide/waysToQuorum.ts';
+import { buildWaitForRegions, listWaysOfSilence } from '../../../tasks/advice/decide/waysWithoutRegion.ts';
+import { assessCluster } from '../../../tasks/cluster/decide/clusterPicture.ts';
+import { adviseToStop } from '../../../tasks/lock/decide/lockRules.ts';
 import { isUnread, type StatusFacts } from './facts.ts';
 import { listCompletions } from './lostRegions.ts';
 

@@ -5,7 +5,7 @@ import { SFNClient } from '@aws-sdk/client-sfn';
 import type { LockRecord } from '#model/record/record.ts';
 import { hasEnded } from '../../../tasks/aws/executions.ts';
 import { readLock } from '../../../tasks/aws/record.ts';
-import { freeLock } from '../../../tasks/shared/underLock.ts';
+import { freeLock } from '../../../tasks/steps/underLock.ts';
 import { rebalancingWarning } from '../../../tasks/upgrade/decide/hop.ts';
 import { callerArn } from '../clientCertificate/ask.ts';
 import { historyOf } from '../executions/follow.ts';

@@ -1,6 +1,6 @@
 /** Selects the steps that are reported, with one line for each. Pure. */
 
-import type { Loss, NextMember } from '../../../tasks/shared/tasks.ts';
+import type { Loss, NextMember } from '../../../tasks/sharedTasks.ts';
 import { directionWords, findDirection } from '../../../tasks/upgrade/decide/direction.ts';
 import type { BakeCheck } from '../../../tasks/upgrade/tasks.ts';
 import { anyMemberUpgrade, bakeStates, lossStates, stateNames } from '../../../workflows/states/stateNames.ts';

@@ -1,6 +1,6 @@
 /** Derives the progress of an upgrade from the history of its execution and of the nested hops. Pure. */
 
-import type { NextMember } from '../../../tasks/shared/tasks.ts';
+import type { NextMember } from '../../../tasks/sharedTasks.ts';
 import type { Hop, NextHop, UpgradePlan, UpgradeReport } from '../../../tasks/upgrade/tasks.ts';
 import {
   anyMemberUpgrade,

@@ -1,6 +1,6 @@
 /** Formats the report of an upgrade as text. Pure. */
 
-import { describeLost } from '../../../tasks/shared/decide/strength.ts';
+import { describeLost } from '../../../tasks/cluster/decide/fullStrength.ts';
 import { directionWords, findDirection, isIdle } from '../../../tasks/upgrade/decide/direction.ts';
 import type { UpgradePlan } from '../../../tasks/upgrade/tasks.ts';
 import { waysOutLines } from '../operations/text.ts';

@@ -1,7 +1,7 @@
 /** What a held lock means for the operator. The server and the browser share this file. Pure. */
 
-import { canResumeByRedrive } from '../../../tasks/shared/decide/redrive.ts';
-import { repeatsFailedStep } from '../../../tasks/shared/decide/wayOut.ts';
+import { repeatsFailedStep } from '../../../tasks/advice/decide/wayOut.ts';
+import { canResumeByRedrive } from '../../../tasks/executions/decide/redriveRules.ts';
 import type { ExecutionView, UpkeepView } from './views.ts';
 
 export type HeldLock = NonNullable<NonNullable<UpkeepView['lock']>['held']>;

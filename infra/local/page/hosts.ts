@@ -1,6 +1,6 @@
 /** Finds the instances that join, leave or were lost. Pure. */
 
-import { isStopped, listCurrentMembers } from '../../../tasks/shared/decide/clusterPicture.ts';
+import { isStopped, listCurrentMembers } from '../../../tasks/cluster/decide/clusterPicture.ts';
 import type { InstanceFacts, StatusFacts } from '../../cli/status/facts.ts';
 import { isOutsideGroup, warnOfHosts } from '../../cli/status/hosts.ts';
 import { listAbsent, listLost } from '../../cli/status/lostUnderLock.ts';

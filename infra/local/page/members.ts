@@ -3,7 +3,7 @@
 import { conditionText, describeDiagnosis, isTelling } from '#model/reports/diagnosisText.ts';
 import { getAlarmName, listHealthReasons } from '#model/reports/reasons.ts';
 import type { Description } from '../../../agent/protocol.ts';
-import { waitsToJoin } from '../../../tasks/shared/decide/clusterPicture.ts';
+import { waitsToJoin } from '../../../tasks/cluster/decide/clusterPicture.ts';
 import type { MemberView, UpkeepView } from './views.ts';
 
 export interface InstanceFacts {

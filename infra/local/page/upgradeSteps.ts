@@ -1,7 +1,7 @@
 /** The steps of an upgrade: one for each member in the current hop, and one for each other hop. Pure. */
 
 import type { HistoryEvent } from '@aws-sdk/client-sfn';
-import type { NextMember } from '../../../tasks/shared/tasks.ts';
+import type { NextMember } from '../../../tasks/sharedTasks.ts';
 import type { Hop } from '../../../tasks/upgrade/tasks.ts';
 import { anyMemberUpgrade } from '../../../workflows/states/stateNames.ts';
 import { durationText } from '../../cli/shared/text.ts';

@@ -2,9 +2,9 @@
 import { describePause } from '#model/record/pause.ts';
 import type { Problem } from '#model/reports/problems.ts';
 import type { Description } from '../../../agent/protocol.ts';
+import { listBrokenLinks } from '../../../tasks/cluster/decide/brokenLinks.ts';
+import type { SeenInstance } from '../../../tasks/cluster/decide/clusterPicture.ts';
 import { parseBackupKeys } from '../../../tasks/recovery/decide/archivedState.ts';
-import { listBrokenLinks } from '../../../tasks/shared/decide/brokenLinks.ts';
-import type { SeenInstance } from '../../../tasks/shared/decide/clusterPicture.ts';
 import { awaitsAdoption } from '../../cli/status/adoption.ts';
 import { problemsOfAgents } from '../../cli/status/agentProblems.ts';
 import { isUnread, type StatusFacts } from '../../cli/status/facts.ts';

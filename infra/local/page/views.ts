@@ -3,7 +3,7 @@
 import type { AlarmHalt } from '#model/record/alarmGate.ts';
 import type { OperationStep } from '#model/record/record.ts';
 import type { Problem } from '#model/reports/problems.ts';
-import type { WayOut } from '../../../tasks/shared/decide/wayOut.ts';
+import type { WayOut } from '../../../tasks/advice/decide/wayOut.ts';
 import type { ClusterAlarm } from '../../cli/shared/clusterAlarm.ts';
 import type { Outcome, Plan } from '../../cli/shared/form.ts';
 import type { Activity, OperationWait, Warning } from '../../cli/status/facts.ts';

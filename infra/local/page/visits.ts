@@ -4,7 +4,7 @@
  */
 
 import type { HistoryEvent } from '@aws-sdk/client-sfn';
-import { explain, namesStop } from '../../../tasks/shared/decide/explanation.ts';
+import { explain, namesStop } from '../../../tasks/executions/decide/explainError.ts';
 import type { IterationCounts, StateStatus } from './views.ts';
 
 type Mutable<Type> = { -readonly [Key in keyof Type]: Type[Key] };

@@ -1,6 +1,6 @@
 /** Prepares the release and the assembly, and deploys them. */
 
-import { listPairs } from '../../../tasks/shared/decide/regionStacks.ts';
+import { listPairs } from '../../../tasks/cluster/decide/regionStacks.ts';
 import { describeTooManyRegions } from '../../cdk/settings/regions.ts';
 import { refusal } from '../../cdk/settings/settingFields.ts';
 import type { LocalAws } from '../aws/localAws.ts';

@@ -1,6 +1,6 @@
 /** A local cluster has no application, so `npm start` creates the alarms that the setting `upgradeAlarms` names. */
 
-import { nameAlarms, parseAlarmName } from '../../../tasks/shared/decide/alarmStates.ts';
+import { nameAlarms, parseAlarmName } from '../../../tasks/cluster/decide/alarmStates.ts';
 import { parseSettings } from '../../cdk/settings/settings.ts';
 import { shellWords } from '../../cli/shared/text.ts';
 import type { LocalAws } from '../aws/localAws.ts';

@@ -6,8 +6,8 @@ import { type AdoptSetting, isInstanceId, type LegacyNames } from '#model/record
 import { oldLockKeys, parseLockedAtMs } from '#model/rules/adoptionSteps.ts';
 import type { MeasuredValues, OldClusterSurvey } from '../../../agent/protocol.ts';
 import type { MemberSecurityGroups } from '../../aws/securityGroups.ts';
+import type { Problems } from '../../cluster/decide/clusterProblems.ts';
 import { admits } from '../../regions/decide/securityRules.ts';
-import type { Problems } from '../../shared/decide/clusterProblems.ts';
 import type { AdoptionRequest } from '../tasks.ts';
 import { describeFailedConnections } from './connections.ts';
 import * as old from './oldMembers.ts';

@@ -7,7 +7,7 @@ import {
   omitFields,
   remarkOnUnreadInput,
   type WayOut,
-} from '../../shared/decide/wayOut.ts';
+} from '../../advice/decide/wayOut.ts';
 import type { AdoptionRequest } from '../tasks.ts';
 import { whyActionIsRefused } from './adoptionPhases.ts';
 

@@ -9,7 +9,7 @@ import {
   type RegionOfCluster,
   type ZoneOwner,
 } from '#model/record/clusterSettings.ts';
-import { type ListedRegion, parseListedRegions } from '../../shared/decide/regionStacks.ts';
+import { type ListedRegion, parseListedRegions } from '../../cluster/decide/regionStacks.ts';
 import type { AdoptionSettings } from './adoptionDeployment.ts';
 
 /** `unchanged` if the operator has not set a value, and the schema has no default. */

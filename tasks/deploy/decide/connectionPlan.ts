@@ -3,8 +3,8 @@
  * VPCs. Pure.
  */
 import type { PeeringConnection, RegionNetwork, RouteTable } from '../../aws/networks.ts';
+import { liveStatuses, type PeeringCall, type PeeringFacts, type PeeringPlan } from '../../cluster/decide/peering.ts';
 import { overlap } from '../../input/ipv4Blocks.ts';
-import { liveStatuses, type PeeringCall, type PeeringFacts, type PeeringPlan } from '../../shared/decide/peering.ts';
 
 /** IPv4 blocks of the member subnets in the previous deployment. */
 export interface FormerBlocks {

@@ -1,6 +1,6 @@
 /** Plans the disconnection of two regions. Pure. */
 import type { PeeringConnection, RegionNetwork } from '../../aws/networks.ts';
-import { liveStatuses, type PeeringCall, type PeeringFacts, type PeeringPlan } from '../../shared/decide/peering.ts';
+import { liveStatuses, type PeeringCall, type PeeringFacts, type PeeringPlan } from '../../cluster/decide/peering.ts';
 
 /**
  * Returns the remaining calls. The plan is empty once the regions are disconnected. Connections without the cluster's

@@ -1,5 +1,5 @@
 /** Interprets AWS errors of the calls that connect or disconnect two regions. Pure. */
-import type { PeeringCall } from '../../shared/decide/peering.ts';
+import type { PeeringCall } from '../../cluster/decide/peering.ts';
 
 /** `again`: read the facts and plan again. `gone`: the resource no longer exists. */
 export type Meaning = 'again' | 'gone' | 'failed';

@@ -1,5 +1,5 @@
 /** Checks whether a deployment may remove a region from the settings, or move it. Pure. */
-import { type ListedRegion, listStacksOfRegion } from '../../shared/decide/regionStacks.ts';
+import { type ListedRegion, listStacksOfRegion } from '../../cluster/decide/regionStacks.ts';
 
 /** A region's Auto Scaling group. */
 export interface RegionInUse {

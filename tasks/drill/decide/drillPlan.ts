@@ -2,8 +2,8 @@
 import { defaultTiming } from '#model/process/timing.ts';
 import { stepTimeoutMs } from '#model/rules/deadlines.ts';
 import type { Failure } from '#model/rules/drill.ts';
-import { toReports } from '../../shared/decide/clusterFacts.ts';
-import { findLeader } from '../../shared/decide/memberReports.ts';
+import { toReports } from '../../cluster/decide/clusterFacts.ts';
+import { findLeader } from '../../cluster/decide/memberReports.ts';
 import type { CheckedDrill, DrillPlan } from '../tasks.ts';
 import { alarmsToExpect } from './alarms.ts';
 import type { DrillFacts } from './drillPreflight.ts';

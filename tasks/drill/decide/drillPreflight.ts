@@ -4,9 +4,9 @@ import type { BackupRecord } from '#model/data/backups.ts';
 import type { RaftTiming } from '#model/process/timing.ts';
 import { type Failure, leastDrillMembers } from '#model/rules/drill.ts';
 import type { GroupState } from '../../aws/group.ts';
-import { type ClusterFacts, toReports } from '../../shared/decide/clusterFacts.ts';
-import { linkProblems, operationProblems, type Problems } from '../../shared/decide/clusterProblems.ts';
-import { findLeader, type MemberReport } from '../../shared/decide/memberReports.ts';
+import { type ClusterFacts, toReports } from '../../cluster/decide/clusterFacts.ts';
+import { linkProblems, operationProblems, type Problems } from '../../cluster/decide/clusterProblems.ts';
+import { findLeader, type MemberReport } from '../../cluster/decide/memberReports.ts';
 
 export interface DrillFacts extends ClusterFacts {
   readonly backup: BackupRecord | null;

@@ -1,8 +1,8 @@
 /** Decides whether Maintenance may abandon a patch that has halted. Pure. */
 
 import type { FaultName } from '#model/reports/faults.ts';
-import { healthProblems, type MemberReport } from '../../shared/decide/memberReports.ts';
-import { whyReleaseHasFailed } from '../../shared/decide/strength.ts';
+import { whyReleaseHasFailed } from '../../cluster/decide/fullStrength.ts';
+import { healthProblems, type MemberReport } from '../../cluster/decide/memberReports.ts';
 import { getRelease, type Releases, selectMembers } from '../../upgrade/decide/rollback.ts';
 
 export interface HaltedPatch {

@@ -1,6 +1,6 @@
 /** Chooses what Maintenance does next. Pure. */
 import type { GroupState } from '../../aws/group.ts';
-import { type DrainFacts, warnOfExposedRegions } from '../../shared/decide/regionExposure.ts';
+import { type DrainFacts, warnOfExposedRegions } from '../../cluster/decide/regionExposure.ts';
 import type { Job, NextStep, Run } from '../tasks.ts';
 import { type MaintainedInstance, type MaintenanceFacts, newestPatch, patchWaitMs } from './facts.ts';
 import { dayMs } from './window.ts';

@@ -3,8 +3,8 @@
 import type { MaintenanceRuns, Stop } from '#model/record/maintenanceRecord.ts';
 import type { LockRecord, UpgradeRecord } from '#model/record/record.ts';
 import { compareVersions, parseMinor } from '#model/versions/versions.ts';
-import { nameAlarms } from '../../shared/decide/alarmStates.ts';
-import { isOwnStep } from '../../shared/decide/executionName.ts';
+import { nameAlarms } from '../../cluster/decide/alarmStates.ts';
+import { isOwnStep } from '../../executions/decide/executionNames.ts';
 
 export interface StopFacts {
   readonly runs: Pick<MaintenanceRuns, 'token' | 'stop' | 'resumedAt' | 'patch'>;

@@ -7,7 +7,7 @@ import type { RecoveringRecord, StoredMemberData } from '#model/record/recoveryR
 import type { EntryPlace } from '#storage/wal/records.ts';
 import { fallBackTo } from '../../../agent/host/errors.ts';
 import { listPresences, readArchive, readBootstrap } from '../../aws/record.ts';
-import { maySilentBeQuorum } from '../../shared/decide/silentVoters.ts';
+import { maySilentBeQuorum } from '../../cluster/decide/silentVoters.ts';
 import { readClusterToken, readTimeline } from '../archive/archive.ts';
 import { readVoterLists } from '../cluster/readVoters.ts';
 import type { ArchivedState } from '../decide/archivedState.ts';

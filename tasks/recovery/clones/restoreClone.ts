@@ -18,9 +18,9 @@ import {
   readMembershipTurn,
   readRecovering,
 } from '../../aws/record.ts';
+import { writeOwnRecord } from '../../lock/operationRecord.ts';
 import type { Handler } from '../../operations.ts';
-import { writeOwnRecord } from '../../shared/operationRecord.ts';
-import { handler as storeRelease } from '../../shared/storeRelease.ts';
+import { handler as storeRelease } from '../../steps/storeRelease.ts';
 import { readDescription, readStateRelease } from '../archive/archive.ts';
 import { readLeastSize } from '../archive/backupSize.ts';
 import { avoidDamage, describeRejectedBackup } from '../archive/damage.ts';

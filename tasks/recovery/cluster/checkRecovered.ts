@@ -5,10 +5,10 @@ import { getSourceName, loadAttempts } from '#model/rules/recovery.ts';
 import { corruptText, describeShortfalls, noSpaceText } from '#model/rules/restoredCluster.ts';
 import { clusterInstances } from '../../aws/instances.ts';
 import { readDormant } from '../../aws/record.ts';
+import { describeRunning } from '../../cluster/queryAgents.ts';
+import { renewLease } from '../../lock/lease.ts';
+import { readOwnRecord, writeOwnRecord } from '../../lock/operationRecord.ts';
 import type { Handler } from '../../operations.ts';
-import { renewLease } from '../../shared/lease.ts';
-import { readOwnRecord, writeOwnRecord } from '../../shared/operationRecord.ts';
-import { describeRunning } from '../../shared/queryAgents.ts';
 import { listReportedAlarms } from '../decide/alarmPlan.ts';
 
 /**

@@ -4,8 +4,8 @@ import { readGroups } from '../../aws/group.ts';
 import type { ClusterInstance } from '../../aws/instances.ts';
 import { clusterInstances } from '../../aws/instances.ts';
 import { read, readMembershipTurn } from '../../aws/record.ts';
-import type { MemberReport } from '../../shared/decide/memberReports.ts';
-import { describeRunning, retryTransientProblems } from '../../shared/queryAgents.ts';
+import type { MemberReport } from '../../cluster/decide/memberReports.ts';
+import { describeRunning, retryTransientProblems } from '../../cluster/queryAgents.ts';
 import { describeSilentInstances } from '../decide/recoveryPlan.ts';
 
 export interface FoundInstances {

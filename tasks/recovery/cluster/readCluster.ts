@@ -18,10 +18,10 @@ import {
   readTransport,
 } from '../../aws/record.ts';
 import { SilentRegion } from '../../aws/silentRegion.ts';
-import { adviseToStop, lockProblems } from '../../shared/decide/lock.ts';
-import type { MemberReport } from '../../shared/decide/memberReports.ts';
-import { readLockFacts } from '../../shared/lockHolder.ts';
-import { readRecentLogEnd } from '../../shared/silence.ts';
+import type { MemberReport } from '../../cluster/decide/memberReports.ts';
+import { readRecentLogEnd } from '../../cluster/readRecordedMembers.ts';
+import { adviseToStop, lockProblems } from '../../lock/decide/lockRules.ts';
+import { readLockFacts } from '../../lock/lockHolder.ts';
 import type { RecordedAuth } from '../decide/authPlan.ts';
 import type { PhaseFacts } from '../decide/recoveryPhase.ts';
 import { listAdoptionObstacles, listDifferingMembers, type RecoveryFacts } from '../decide/recoveryPlan.ts';

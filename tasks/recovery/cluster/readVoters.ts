@@ -1,9 +1,9 @@
 /** Reads who the voters of the old cluster may be. Needs the permission `queryRecord`. */
 
 import { read, readBootstrap, readDormant, readMembershipChanges } from '../../aws/record.ts';
-import type { MemberReport } from '../../shared/decide/memberReports.ts';
-import type { MemberList } from '../../shared/decide/silentVoters.ts';
-import { readMemberLists } from '../../shared/silence.ts';
+import type { MemberReport } from '../../cluster/decide/memberReports.ts';
+import type { MemberList } from '../../cluster/decide/silentVoters.ts';
+import { readMemberLists } from '../../cluster/readRecordedMembers.ts';
 import { listPossibleVoters, type MembershipFacts } from '../decide/recordedMembers.ts';
 
 /** Returns each list of members that may be the last one, by the audit trail and by these instances. */

@@ -5,10 +5,10 @@ import type { Damage, RecoveringRecord, StoredMemberData } from '#model/record/r
 import { Fault } from '#model/reports/faults.ts';
 import { hasChosen, loadAttempts } from '#model/rules/recovery.ts';
 import { readArchive, readBootstrap, readDormant, readUpgrade } from '../../aws/record.ts';
+import { renewLease } from '../../lock/lease.ts';
+import { readOwnRecord, writeOwnRecord } from '../../lock/operationRecord.ts';
 import { recordReturn } from '../../maintenance/stops.ts';
 import type { Handler } from '../../operations.ts';
-import { renewLease } from '../../shared/lease.ts';
-import { readOwnRecord, writeOwnRecord } from '../../shared/operationRecord.ts';
 import { avoidDamage, describeRejectedBackup } from '../archive/damage.ts';
 import { type ChosenState, findLastEntry, findState } from '../choosing/chooseState.ts';
 import { readCompleteness } from '../choosing/completeUntil.ts';

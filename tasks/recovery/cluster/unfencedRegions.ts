@@ -1,14 +1,14 @@
 /** The checks of a recovery for the regions in which it can neither stop the members nor prove that they are gone. */
 
 import { Fault } from '#model/reports/faults.ts';
+import { describePossibleQuorum } from '../../advice/decide/waysWithoutRegion.ts';
 import { readGroup } from '../../aws/group.ts';
 import { listClusterInstancesIn } from '../../aws/instances.ts';
 import { readGivenUpRegions } from '../../aws/record.ts';
 import { regions } from '../../aws/regions.ts';
 import { unlessSilent } from '../../aws/silentRegion.ts';
-import type { MemberReport } from '../../shared/decide/memberReports.ts';
-import { describePossibleQuorum } from '../../shared/decide/silence.ts';
-import { mayRegionsBeQuorum } from '../../shared/silence.ts';
+import type { MemberReport } from '../../cluster/decide/memberReports.ts';
+import { mayRegionsBeQuorum } from '../../cluster/readRecordedMembers.ts';
 import { listInterruptedChanges, listPossibleVoters, listRecordedVoters } from '../decide/recordedMembers.ts';
 import { readMembershipFacts } from './readVoters.ts';
 

@@ -1,6 +1,6 @@
 /** Decides what a recovery does about etcd's alarms in the data that it restores. Pure. */
 import { getAlarmName, listHealthReasons } from '#model/reports/reasons.ts';
-import type { MemberReport } from '../../shared/decide/memberReports.ts';
+import type { MemberReport } from '../../cluster/decide/memberReports.ts';
 
 const markedCorrupt =
   'etcd had marked the data as corrupt (alarm CORRUPT), so its keys may be wrong, and the cluster would refuse all writes';

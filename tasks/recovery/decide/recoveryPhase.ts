@@ -10,7 +10,7 @@ import { type DormantRecord, isDormant } from '#model/record/dormant.ts';
 import type { LockRecord } from '#model/record/record.ts';
 import type { RecoveringRecord, StoredMemberData } from '#model/record/recoveryRecord.ts';
 import { findRecoveryUnderLock, hasChosen, loadAttempts, type RecoveryChoice } from '#model/rules/recovery.ts';
-import type { MemberReport } from '../../shared/decide/memberReports.ts';
+import type { MemberReport } from '../../cluster/decide/memberReports.ts';
 import type { CheckedRecovery } from '../tasks.ts';
 import { describeRestorePoint } from './recoveryPlan.ts';
 import type { Serving } from './serving.ts';

@@ -9,7 +9,7 @@ import type { RecoveringRecord, RestorePoint, StoredMemberData } from '#model/re
 import { reachesFurther } from '#model/rules/recovery.ts';
 import { volumeFaultHeading } from '#model/rules/volumeFault.ts';
 import type { ClusterInstance } from '../../aws/instances.ts';
-import type { MemberReport } from '../../shared/decide/memberReports.ts';
+import type { MemberReport } from '../../cluster/decide/memberReports.ts';
 import type { CheckedRecovery, RecoveryPlan } from '../tasks.ts';
 import type { ArchivedState } from './archivedState.ts';
 import { type AcceptedLoss, describeUnconfirmedLoss, isUnconfirmed, type Loss } from './loss.ts';

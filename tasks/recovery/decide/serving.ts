@@ -6,7 +6,7 @@ import type { LogEndRecord } from '#model/record/recoveryRecord.ts';
 import { assess } from '#model/rules/assessment.ts';
 import { findLockOut } from '#model/rules/lockedOut.ts';
 import type { Description } from '../../../agent/protocol.ts';
-import type { MemberReport } from '../../shared/decide/memberReports.ts';
+import type { MemberReport } from '../../cluster/decide/memberReports.ts';
 
 export type Serving =
   | { readonly verdict: 'yes' | 'no' }

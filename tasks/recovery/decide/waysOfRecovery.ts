@@ -1,7 +1,7 @@
 /** The ways out of a halted recovery, by the rules of its plan. Pure. */
 
 import { findRecoveryUnderLock } from '#model/rules/recovery.ts';
-import { buildUnlock, type HaltFacts, omitFields, type WayOut } from '../../shared/decide/wayOut.ts';
+import { buildUnlock, type HaltFacts, omitFields, type WayOut } from '../../advice/decide/wayOut.ts';
 import { findRecoveryPhase, type PhaseFacts, resolveRequest } from './recoveryPhase.ts';
 import { recoveryInput } from './recoveryRequest.ts';
 import { decideServing } from './serving.ts';

@@ -3,7 +3,7 @@
 import type { RecoveringRecord } from '#model/record/recoveryRecord.ts';
 import { describeError, logIfProgrammingError } from '../../../agent/host/errors.ts';
 import { readUpgrade } from '../../aws/record.ts';
-import { requireObtainable } from '../../shared/storeRelease.ts';
+import { requireObtainable } from '../../steps/storeRelease.ts';
 import { listPatches } from '../../upgrade/decide/revival.ts';
 import { crashesOn } from '../../upgrade/decide/rollback.ts';
 import type { ClusterFacts } from '../cluster/readCluster.ts';

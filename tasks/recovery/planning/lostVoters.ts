@@ -4,9 +4,9 @@ import { fallBackTo } from '../../../agent/host/errors.ts';
 import { listInstances } from '../../aws/instances.ts';
 import { listPresences, readActiveRegions } from '../../aws/record.ts';
 import { regions } from '../../aws/regions.ts';
-import type { MemberReport } from '../../shared/decide/memberReports.ts';
-import { parseTransitionTime } from '../../shared/decide/transitionTime.ts';
-import { selectMembersIn } from '../../shared/silence.ts';
+import type { MemberReport } from '../../cluster/decide/memberReports.ts';
+import { parseTransitionTime } from '../../cluster/decide/transitionTime.ts';
+import { selectMembersIn } from '../../cluster/readRecordedMembers.ts';
 import { readVoterLists } from '../cluster/readVoters.ts';
 import { findUnrecordedQuorum, type LostVoter, type LostVoterFacts } from '../decide/unrecordedQuorum.ts';
 

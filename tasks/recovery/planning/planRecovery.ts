@@ -3,7 +3,7 @@ import type { ArchiveRefusal, Damage } from '#model/record/recoveryRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { chooseRaisingRelease } from '../../../agent/restore/raiseRevisions.ts';
 import type { Handler } from '../../operations.ts';
-import { requireObtainable, handler as storeRelease } from '../../shared/storeRelease.ts';
+import { requireObtainable, handler as storeRelease } from '../../steps/storeRelease.ts';
 import { avoidDamage } from '../archive/damage.ts';
 import { findState } from '../choosing/chooseState.ts';
 import { type ClusterFacts, readAuthFacts, readCluster } from '../cluster/readCluster.ts';

@@ -10,7 +10,7 @@ import { chooseRaisingRelease } from '../../../agent/restore/raiseRevisions.ts';
 import { environment } from '../../aws/environment.ts';
 import { copyFrom } from '../../aws/objects.ts';
 import { audit, readBootstrap, readDormant, replaceBootstrap, replaceDormant } from '../../aws/record.ts';
-import { handler as storeRelease } from '../../shared/storeRelease.ts';
+import { handler as storeRelease } from '../../steps/storeRelease.ts';
 import { mergeLog, readDescription, readStateRelease } from '../archive/archive.ts';
 import type { ChosenState } from '../choosing/chooseState.ts';
 import { readStateCompleteMs } from '../choosing/completeUntil.ts';

@@ -4,9 +4,9 @@ import { isDormant } from '#model/record/dormant.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { environment } from '../../aws/environment.ts';
 import { putBackupRequest, putRestoreTest, readBackup, readDormant, readRestoreTest } from '../../aws/record.ts';
+import { explain } from '../../executions/decide/explainError.ts';
 import type { Handler } from '../../operations.ts';
-import { explain } from '../../shared/decide/explanation.ts';
-import type { Caught } from '../../shared/tasks.ts';
+import type { Caught } from '../../sharedTasks.ts';
 import { restoreTestInput } from '../decide/restoreTestRequest.ts';
 
 /** Characters of the cause in the record. This keeps the status short, and the execution has the whole cause. */

@@ -1,14 +1,14 @@
 /** The decisions of a region change that gives up a region. Pure. */
 
 import type { RegionChangeRecord } from '#model/record/record.ts';
+import { whyRegionIsNeeded } from '../../advice/decide/waysWithoutRegion.ts';
 import type { GroupState } from '../../aws/group.ts';
+import { type ClusterFacts, toReports } from '../../cluster/decide/clusterFacts.ts';
+import { toSeenCluster } from '../../cluster/decide/clusterPicture.ts';
+import type { Problems } from '../../cluster/decide/clusterProblems.ts';
+import { foreignProblems, healthProblems, type MemberReport } from '../../cluster/decide/memberReports.ts';
+import { lockProblems } from '../../lock/decide/lockRules.ts';
 import { findUnrestoredRotation } from '../../rotation/decide/rotationRecord.ts';
-import { type ClusterFacts, toReports } from '../../shared/decide/clusterFacts.ts';
-import { toSeenCluster } from '../../shared/decide/clusterPicture.ts';
-import type { Problems } from '../../shared/decide/clusterProblems.ts';
-import { lockProblems } from '../../shared/decide/lock.ts';
-import { foreignProblems, healthProblems, type MemberReport } from '../../shared/decide/memberReports.ts';
-import { whyRegionIsNeeded } from '../../shared/decide/silence.ts';
 import type { CheckedRegionChange } from '../tasks.ts';
 
 /** Returns the region that a request leaves without an answer from there. That is the only way to leave a marked one. */

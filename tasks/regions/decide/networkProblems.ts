@@ -2,8 +2,8 @@
 
 import type { PeeringConnection, RegionNetwork } from '../../aws/networks.ts';
 import type { MemberSecurityGroups } from '../../aws/securityGroups.ts';
+import { liveStatuses, type PeeringCall, type PeeringFacts } from '../../cluster/decide/peering.ts';
 import { connectionPlan } from '../../deploy/decide/connectionPlan.ts';
-import { liveStatuses, type PeeringCall, type PeeringFacts } from '../../shared/decide/peering.ts';
 import { securityProblems } from './securityRules.ts';
 
 export interface NetworkFacts {

@@ -1,5 +1,5 @@
 /** Lists what is left to the operator after a region change, so that stacks and settings match the cluster. Pure. */
-import { type ListedRegion, listStacksOfRegion, type PlacedStack } from '../../shared/decide/regionStacks.ts';
+import { type ListedRegion, listStacksOfRegion, type PlacedStack } from '../../cluster/decide/regionStacks.ts';
 import type { Layout } from '../tasks.ts';
 import { listInWords } from './summaries.ts';
 

@@ -3,10 +3,10 @@
 import { defaultTiming } from '#model/process/timing.ts';
 import type { RegionChangeRecord } from '#model/record/record.ts';
 import type { GroupState } from '../../aws/group.ts';
-import { toReports } from '../../shared/decide/clusterFacts.ts';
-import { stayingIds } from '../../shared/decide/group.ts';
-import { listCounts } from '../../shared/decide/memberCounts.ts';
-import { listedNames } from '../../shared/decide/memberReports.ts';
+import { toReports } from '../../cluster/decide/clusterFacts.ts';
+import { stayingIds } from '../../cluster/decide/groupInstances.ts';
+import { listCounts } from '../../cluster/decide/memberCounts.ts';
+import { listedNames } from '../../cluster/decide/memberReports.ts';
 import type { CheckedRegionChange, RegionChangePlan, RegionMembers } from '../tasks.ts';
 import { buildLayout, describeLosses, selectUsed, whyLayoutIsRefused } from './regionLayout.ts';
 import { findLayoutRefusal } from './regionRequest.ts';

@@ -3,7 +3,7 @@
 import { judgeLayout, judgeRegionLosses, spreadEvenly } from '#model/rules/layout.ts';
 import { quorum } from '#model/rules/membership.ts';
 import type { GroupState } from '../../aws/group.ts';
-import { listCounts, type MemberCounts, mostMembers, sumMembers } from '../../shared/decide/memberCounts.ts';
+import { listCounts, type MemberCounts, mostMembers, sumMembers } from '../../cluster/decide/memberCounts.ts';
 import type { Layout, RegionChangePlan, RegionMembers } from '../tasks.ts';
 
 /** The two regions between which a change moves members, and all regions around them. */

@@ -5,7 +5,7 @@
 
 import type { OperationStep, RegionChangeRecord } from '#model/record/record.ts';
 import type { GroupState } from '../../aws/group.ts';
-import { stayingIds, stayingInstances } from '../../shared/decide/group.ts';
+import { stayingIds, stayingInstances } from '../../cluster/decide/groupInstances.ts';
 import {
   findLeader,
   foreignProblems,
@@ -13,8 +13,8 @@ import {
   listedNames,
   listVoters,
   type MemberReport,
-} from '../../shared/decide/memberReports.ts';
-import { listStaleNameProblems } from '../../shared/decide/staleNames.ts';
+} from '../../cluster/decide/memberReports.ts';
+import { listStaleNameProblems } from '../../cluster/decide/staleNames.ts';
 import type { NextMove, RegionMembers } from '../tasks.ts';
 import { chooseNextMove, countMembersAt, listMoves } from './regionLayout.ts';
 

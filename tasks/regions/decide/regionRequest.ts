@@ -1,11 +1,11 @@
 /** The input of MultiregionMigration. Pure. */
 
 import type { RegionChangeRecord } from '#model/record/record.ts';
+import { type MemberCounts, mostMembers } from '../../cluster/decide/memberCounts.ts';
 import { dryRun, field, InputFault, type InputRefusal, machineInput, refuseWith } from '../../input/machineInput.ts';
 import { boolean, choice, region, whole } from '../../input/readers.ts';
 import { duration } from '../../input/timeReaders.ts';
-import { type MemberCounts, mostMembers } from '../../shared/decide/memberCounts.ts';
-import type { RedriveInput } from '../../shared/tasks.ts';
+import type { RedriveInput } from '../../sharedTasks.ts';
 import type { CheckedRegionChange } from '../tasks.ts';
 import { isEvenInOneRegion, whyLayoutIsRefused, whyTooMany } from './regionLayout.ts';
 

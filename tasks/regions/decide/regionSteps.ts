@@ -3,10 +3,10 @@
 import { defaultTiming, sameTiming } from '#model/process/timing.ts';
 import type { ClusterSettings } from '#model/record/clusterSettings.ts';
 import type { TimingRecord } from '#model/record/record.ts';
-import { type ClusterFacts, toReports } from '../../shared/decide/clusterFacts.ts';
-import { stayingIds } from '../../shared/decide/group.ts';
-import { listCounts, sumMembers } from '../../shared/decide/memberCounts.ts';
-import { estimateMemberSeconds, type MemberSeconds } from '../../shared/decide/memberDuration.ts';
+import { type ClusterFacts, toReports } from '../../cluster/decide/clusterFacts.ts';
+import { stayingIds } from '../../cluster/decide/groupInstances.ts';
+import { listCounts, sumMembers } from '../../cluster/decide/memberCounts.ts';
+import { estimateMemberSeconds, type MemberSeconds } from '../../cluster/decide/memberDuration.ts';
 import type { Layout, RegionChangePlan } from '../tasks.ts';
 import {
   applyMove,

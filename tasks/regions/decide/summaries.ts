@@ -1,8 +1,8 @@
 /** The field `summary` of a region change's plan, steps and result. It is for a person who reads the console. Pure. */
 
 import type { OperationStep } from '#model/record/record.ts';
-import { describeInstance } from '../../shared/decide/haltSummary.ts';
-import { listCounts } from '../../shared/decide/memberCounts.ts';
+import { describeInstance } from '../../advice/decide/haltSummary.ts';
+import { listCounts } from '../../cluster/decide/memberCounts.ts';
 import type { CheckedRegionChange, Layout, RegionChangePlan, RegionChangeReport, Timing } from '../tasks.ts';
 import { findStart, hasQuorumAtHome, listSurvivals, placeMembers, selectUsed } from './regionLayout.ts';
 

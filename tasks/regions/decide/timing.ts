@@ -1,7 +1,7 @@
 /** Derives heartbeat interval and election timeout from measured round trips. Pure. */
 import { canShorten, chooseTiming, type RaftTiming, worstRoundTripMs } from '#model/process/timing.ts';
 import type { MeasuredRoundTrips } from '../../../agent/protocol.ts';
-import type { MemberReport } from '../../shared/decide/memberReports.ts';
+import type { MemberReport } from '../../cluster/decide/memberReports.ts';
 import type { Timing } from '../tasks.ts';
 
 export type JudgedTiming =

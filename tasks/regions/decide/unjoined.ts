@@ -5,8 +5,8 @@
 
 import type { RegionChangeRecord } from '#model/record/record.ts';
 import type { GroupState } from '../../aws/group.ts';
-import { stayingInstances } from '../../shared/decide/group.ts';
-import { sumMembers } from '../../shared/decide/memberCounts.ts';
+import { stayingInstances } from '../../cluster/decide/groupInstances.ts';
+import { sumMembers } from '../../cluster/decide/memberCounts.ts';
 import { countMembersAt } from './regionLayout.ts';
 
 export type SizedGroup = Pick<GroupState, 'region' | 'desiredCapacity' | 'instances'>;

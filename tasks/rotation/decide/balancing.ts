@@ -5,8 +5,8 @@
 
 import type { CurrentReplacement, RotationRecord } from '#model/record/rotationRecord.ts';
 import type { GroupState } from '../../aws/group.ts';
-import { stayingIds } from '../../shared/decide/group.ts';
-import { isUnbalanced, sortByFullestZone } from '../../shared/decide/zones.ts';
+import { stayingIds } from '../../cluster/decide/groupInstances.ts';
+import { isUnbalanced, sortByFullestZone } from '../../cluster/decide/zones.ts';
 import { listRemainingInstances } from './rotationRecord.ts';
 
 export const balancingStep = 'if the zones are not balanced then, replace one more instance of the fullest zone';

@@ -4,7 +4,7 @@
 
 import type { RotationRecord } from '#model/record/rotationRecord.ts';
 import type { GroupState } from '../../aws/group.ts';
-import { stayingIds } from '../../shared/decide/group.ts';
+import { stayingIds } from '../../cluster/decide/groupInstances.ts';
 import { listProcessesToSuspend, listRemainingInstances, listSettledInstances } from './rotationRecord.ts';
 
 /**

@@ -3,9 +3,9 @@
 import { isOfHolder } from '#model/record/lockHolder.ts';
 import type { RotationRecord } from '#model/record/rotationRecord.ts';
 import type { GroupState } from '../../aws/group.ts';
-import { clampCapacity } from '../../shared/decide/group.ts';
-import { findLeader } from '../../shared/decide/memberReports.ts';
-import { type DrainFacts, warnOfExposedRegions } from '../../shared/decide/regionExposure.ts';
+import { clampCapacity } from '../../cluster/decide/groupInstances.ts';
+import { findLeader } from '../../cluster/decide/memberReports.ts';
+import { type DrainFacts, warnOfExposedRegions } from '../../cluster/decide/regionExposure.ts';
 import type { CheckedRotation, RotationPlan } from '../tasks.ts';
 import { balancingStep, listRegionsToBalance } from './balancing.ts';
 import {

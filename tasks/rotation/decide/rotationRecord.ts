@@ -2,8 +2,8 @@
 
 import type { CurrentReplacement, RotationRecord } from '#model/record/rotationRecord.ts';
 import type { GroupState } from '../../aws/group.ts';
-import { clampCapacity, stayingIds } from '../../shared/decide/group.ts';
-import { sortByFullestZone } from '../../shared/decide/zones.ts';
+import { clampCapacity, stayingIds } from '../../cluster/decide/groupInstances.ts';
+import { sortByFullestZone } from '../../cluster/decide/zones.ts';
 import type { CheckedRotation } from '../tasks.ts';
 
 /**

@@ -2,9 +2,9 @@
 
 import type { RotationRecord } from '#model/record/rotationRecord.ts';
 import type { GroupState } from '../../aws/group.ts';
-import { stayingIds } from '../../shared/decide/group.ts';
-import { findLeader, listedNames, type MemberReport } from '../../shared/decide/memberReports.ts';
-import { countInZoneOf } from '../../shared/decide/zones.ts';
+import { stayingIds } from '../../cluster/decide/groupInstances.ts';
+import { findLeader, listedNames, type MemberReport } from '../../cluster/decide/memberReports.ts';
+import { countInZoneOf } from '../../cluster/decide/zones.ts';
 import { withBalancing } from './balancing.ts';
 import {
   findSurplusInstance,

@@ -5,7 +5,7 @@
  */
 import { isCrawling } from '#model/rules/diagnosis.ts';
 import { whyChangeIsUnsafe } from '#model/rules/memberSafety.ts';
-import { healthProblems, type MemberReport } from '../../shared/decide/memberReports.ts';
+import { healthProblems, type MemberReport } from '../../cluster/decide/memberReports.ts';
 import type { CheckedRotation } from '../tasks.ts';
 
 export type NamedInstances = Pick<CheckedRotation, 'instances' | 'newImage' | 'until' | 'isRollback'>;

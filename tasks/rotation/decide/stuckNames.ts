@@ -1,7 +1,7 @@
 /** Stops a rotation whose new members get no names: it would end with all names at terminated instances. Pure. */
 import type { RotationRecord } from '#model/record/rotationRecord.ts';
-import type { MemberReport } from '../../shared/decide/memberReports.ts';
-import { listStaleNameProblems, listStrandedNames } from '../../shared/decide/staleNames.ts';
+import type { MemberReport } from '../../cluster/decide/memberReports.ts';
+import { listStaleNameProblems, listStrandedNames } from '../../cluster/decide/staleNames.ts';
 
 /** Returns why the names do not follow the members. A replacement in progress is completed. */
 export function stuckNamesProblems(

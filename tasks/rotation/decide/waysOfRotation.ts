@@ -1,7 +1,7 @@
 /** The ways out of a halted RotateInstances. Pure. */
 
-import { isOwnStep } from '../../shared/decide/executionName.ts';
-import { buildUnlock, type HaltFacts, omitFields, type WayOut } from '../../shared/decide/wayOut.ts';
+import { buildUnlock, type HaltFacts, omitFields, type WayOut } from '../../advice/decide/wayOut.ts';
+import { isOwnStep } from '../../executions/decide/executionNames.ts';
 
 export function listWaysOfRotation(facts: HaltFacts): readonly WayOut[] {
   return [buildResumption(facts), buildUnlock('keep the remaining instances and release the lock')];

@@ -4,8 +4,8 @@
  */
 
 import type { AuthorityState, GenerationClients, WaitedClients } from '../../certificates/tasks.ts';
-import type { ClusterFacts, MemberSurvey } from '../../shared/decide/clusterFacts.ts';
-import type { Problems } from '../../shared/decide/clusterProblems.ts';
+import type { ClusterFacts, MemberSurvey } from '../../cluster/decide/clusterFacts.ts';
+import type { Problems } from '../../cluster/decide/clusterProblems.ts';
 import type { AuthorityRotationPlan, CheckedAuthorityRotation } from '../tasks.ts';
 import { fits } from './memberSecurity.ts';
 import { migrationProblems } from './tlsMigration.ts';

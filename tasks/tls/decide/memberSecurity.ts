@@ -1,7 +1,7 @@
 /** The change of each member in ReconfigureMembers. Pure. */
 import { certificatesFit } from '#model/security/transport.ts';
 import type { MemberSecurity, WantedSecurity } from '../../../agent/protocol.ts';
-import type { MemberChange } from '../../shared/decide/nextMember.ts';
+import type { MemberChange } from '../../cluster/decide/nextMember.ts';
 
 /** Returns whether a member has the target transport and certificates. */
 export function fits(has: MemberSecurity, wanted: WantedSecurity): boolean {

@@ -5,8 +5,8 @@ import type { TransportMode } from '#model/record/start.ts';
 import { nextTransport } from '#model/security/transport.ts';
 import { firstWithTls, servesTls } from '#model/versions/minors.ts';
 import { isSupported } from '#model/versions/versions.ts';
-import { type ClusterFacts, type MemberSurvey, sortForRestart } from '../../shared/decide/clusterFacts.ts';
-import { linkProblems, operationProblems, type Problems } from '../../shared/decide/clusterProblems.ts';
+import { type ClusterFacts, type MemberSurvey, sortForRestart } from '../../cluster/decide/clusterFacts.ts';
+import { linkProblems, operationProblems, type Problems } from '../../cluster/decide/clusterProblems.ts';
 import type { CheckedTlsMigration, MigrationPlan } from '../tasks.ts';
 
 /**

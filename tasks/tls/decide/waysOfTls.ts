@@ -1,14 +1,14 @@
 /** The ways out of a halted MigrateToTls or RotateCertificateAuthority, by the rules of their plans. Pure. */
 
 import type { TransportMode } from '#model/record/start.ts';
-import { foreignNames, listVoters } from '../../shared/decide/memberReports.ts';
 import {
   buildAbandonment,
   type HaltFacts,
   omitFields,
   remarkOnUnreadInput,
   type WayOut,
-} from '../../shared/decide/wayOut.ts';
+} from '../../advice/decide/wayOut.ts';
+import { foreignNames, listVoters } from '../../cluster/decide/memberReports.ts';
 
 const transportTexts: Readonly<Record<TransportMode, string>> = {
   plain: 'plain HTTP',

@@ -3,8 +3,8 @@
 import type { AlarmGate, BakeTime } from '#model/record/alarmGate.ts';
 import type { UpgradeRecord } from '#model/record/record.ts';
 import { compareVersions, parseVersion } from '#model/versions/versions.ts';
+import { formatSeconds, nameAlarms, warnOfMissingData } from '../../cluster/decide/alarmStates.ts';
 import { refuseWith } from '../../input/machineInput.ts';
-import { formatSeconds, nameAlarms, warnOfMissingData } from '../../shared/decide/alarmStates.ts';
 import type { BakeCheck, CheckedUpgrade, UpgradePlan } from '../tasks.ts';
 import { withWarnings } from './summaries.ts';
 import { sumSeconds } from './upgradeDuration.ts';

@@ -1,6 +1,6 @@
 /** Decides whether the answers that showed a healthy cluster also serve to choose the next member. Pure. */
 
-import type { NextMember } from '../../shared/tasks.ts';
+import type { NextMember } from '../../sharedTasks.ts';
 import type { MemberChoice } from '../tasks.ts';
 
 /** Two state transitions and a cold start of the function fit into it. */

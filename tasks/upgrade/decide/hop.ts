@@ -1,5 +1,5 @@
 import { type Minor, toClusterVersion } from '#model/versions/versions.ts';
-import { toExecutionName } from '../../shared/decide/executionName.ts';
+import { toExecutionName } from '../../executions/decide/executionNames.ts';
 import type { CheckedUpgrade, Hop, UpgradePlan } from '../tasks.ts';
 
 /** Returns whether the hop changes the cluster version, up or down. */

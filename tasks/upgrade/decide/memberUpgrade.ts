@@ -1,7 +1,7 @@
 /** The change of each member in a hop. Pure. */
 import { sameStart } from '#model/record/start.ts';
-import type { MemberChange } from '../../shared/decide/nextMember.ts';
-import type { HopTarget } from '../../shared/tasks.ts';
+import type { MemberChange } from '../../cluster/decide/nextMember.ts';
+import type { HopTarget } from '../../sharedTasks.ts';
 
 export function upgradeTo({ to, snapshotCount, v2Api }: HopTarget): MemberChange {
   return {

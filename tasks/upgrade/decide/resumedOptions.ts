@@ -1,6 +1,6 @@
 /** Compares the request of a resumption, a rollback or a new upgrade with the halted upgrade. Pure. */
 
-import { describeStep } from '../../shared/decide/haltSummary.ts';
+import { describeStep } from '../../advice/decide/haltSummary.ts';
 import type { CheckedUpgrade, Hop } from '../tasks.ts';
 import type { UpgradeFacts } from './upgradeFacts.ts';
 

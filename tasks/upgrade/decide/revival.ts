@@ -2,10 +2,10 @@
 
 import type { UpgradeRecord } from '#model/record/record.ts';
 import { compareVersions, parseMinor } from '#model/versions/versions.ts';
+import type { WayOut } from '../../advice/decide/wayOut.ts';
+import { type ClusterFacts, toReports } from '../../cluster/decide/clusterFacts.ts';
+import type { MemberReport } from '../../cluster/decide/memberReports.ts';
 import { dayMs } from '../../maintenance/decide/window.ts';
-import { type ClusterFacts, toReports } from '../../shared/decide/clusterFacts.ts';
-import type { MemberReport } from '../../shared/decide/memberReports.ts';
-import type { WayOut } from '../../shared/decide/wayOut.ts';
 import type { CheckedUpgrade } from '../tasks.ts';
 import { getRelease, listMembersToRevive, type Releases } from './rollback.ts';
 import { canReturn } from './wayBack.ts';

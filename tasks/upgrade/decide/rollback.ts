@@ -2,7 +2,7 @@
 
 import { whyNoWayBack } from '#model/versions/hops.ts';
 import { isOlderMinor } from '#model/versions/versions.ts';
-import { healthProblems, listedNames, type MemberReport } from '../../shared/decide/memberReports.ts';
+import { healthProblems, listedNames, type MemberReport } from '../../cluster/decide/memberReports.ts';
 import type { Hop } from '../tasks.ts';
 
 export type Releases = Pick<Hop, 'from' | 'to'>;

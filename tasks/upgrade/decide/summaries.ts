@@ -1,9 +1,9 @@
 /** The field `summary` of an upgrade's plan, hops, steps and result. It is for a person who reads the console. Pure. */
 
-import { referToAgentLog } from '../../shared/decide/agentLog.ts';
-import { describePosition } from '../../shared/decide/nextMember.ts';
-import { buildResumeInput, formatInput } from '../../shared/decide/wayOut.ts';
-import type { NextMember } from '../../shared/tasks.ts';
+import { buildResumeInput, formatInput } from '../../advice/decide/wayOut.ts';
+import { describePosition } from '../../cluster/decide/nextMember.ts';
+import { referToAgentLog } from '../../executions/decide/agentLog.ts';
+import type { NextMember } from '../../sharedTasks.ts';
 import type { CheckedUpgrade, Hop, NextHop, UpgradePlan, UpgradeReport } from '../tasks.ts';
 import { directionWords, findDirection } from './direction.ts';
 import { selectChanged } from './hop.ts';

@@ -1,6 +1,6 @@
 /** Estimates the duration of an upgrade, in seconds. None of these times was measured on AWS. Pure. */
 
-import { estimateMemberSeconds, type MemberDurationFacts } from '../../shared/decide/memberDuration.ts';
+import { estimateMemberSeconds, type MemberDurationFacts } from '../../cluster/decide/memberDuration.ts';
 import type { CheckedUpgrade, Hop, HopEstimate, UpgradePlan } from '../tasks.ts';
 import { chooseJoinStart } from './admission.ts';
 import { isByReplacement, needsBackup, replacesAll } from './hop.ts';

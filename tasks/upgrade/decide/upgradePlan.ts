@@ -5,9 +5,9 @@ import { isOfHolder } from '#model/record/lockHolder.ts';
 import { whyRevocationIsIgnored } from '#model/security/revocations.ts';
 import { warnOfClientEffects } from '#model/versions/clientEffects.ts';
 import { compareVersions } from '#model/versions/versions.ts';
+import { sortForRestart, toReports } from '../../cluster/decide/clusterFacts.ts';
+import { warnOfExposedRegions } from '../../cluster/decide/regionExposure.ts';
 import { balancingStep } from '../../rotation/decide/balancing.ts';
-import { sortForRestart, toReports } from '../../shared/decide/clusterFacts.ts';
-import { warnOfExposedRegions } from '../../shared/decide/regionExposure.ts';
 import type { CheckedUpgrade, Hop, NextHop, UpgradePlan } from '../tasks.ts';
 import { warnOfUnreadMarks, whyMembersWouldBeRejected } from './falseRemovals.ts';
 import {

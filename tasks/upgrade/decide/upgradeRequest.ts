@@ -13,7 +13,7 @@ import {
 import { boolean, choice } from '../../input/readers.ts';
 import { duration, time } from '../../input/timeReaders.ts';
 import { wantedVersion } from '../../input/versionReaders.ts';
-import type { RedriveInput } from '../../shared/tasks.ts';
+import type { RedriveInput } from '../../sharedTasks.ts';
 import type { CheckedUpgrade } from '../tasks.ts';
 
 /** A halted upgrade has its own values for these. */

@@ -4,8 +4,8 @@ import type { UpgradeRecord } from '#model/record/record.ts';
 import { whyNoWayBack } from '#model/versions/hops.ts';
 import { latestPatch } from '#model/versions/minors.ts';
 import { isOlderMinor, parseMinor } from '#model/versions/versions.ts';
-import type { MemberReport } from '../../shared/decide/memberReports.ts';
-import type { WayOut } from '../../shared/decide/wayOut.ts';
+import type { WayOut } from '../../advice/decide/wayOut.ts';
+import type { MemberReport } from '../../cluster/decide/memberReports.ts';
 import type { Hop } from '../tasks.ts';
 import { planLadder } from './ladder.ts';
 import {

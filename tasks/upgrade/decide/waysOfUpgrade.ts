@@ -3,8 +3,8 @@
 import { isOfHolder } from '#model/record/lockHolder.ts';
 import type { UpgradeRecord } from '#model/record/record.ts';
 import { compareVersions, isOlderMinor } from '#model/versions/versions.ts';
-import { listVoters } from '../../shared/decide/memberReports.ts';
-import { buildResumeInput, type HaltFacts, type WayOut } from '../../shared/decide/wayOut.ts';
+import { buildResumeInput, type HaltFacts, type WayOut } from '../../advice/decide/wayOut.ts';
+import { listVoters } from '../../cluster/decide/memberReports.ts';
 import { rebalancingWarning } from './hop.ts';
 import { buildReturn, findCrashingPatch, isLikelyCause } from './revival.ts';
 import { crashesOn, getRelease, listMembersToRevive, selectMembers } from './rollback.ts';

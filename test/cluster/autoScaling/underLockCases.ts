@@ -2,7 +2,7 @@
 
 import { afterEach, expect, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
-import { splitSummary } from '../../../tasks/shared/decide/explanation.ts';
+import { splitSummary } from '../../../tasks/executions/decide/explainError.ts';
 import { eventually, succeeds, type TestCluster } from '../support/cluster.ts';
 import { migrate, redrive, rotate, startUpgrade, stop, upgrade } from '../support/executions.ts';
 import { groupOf, listUsedZones, settled, terminate } from '../support/group.ts';

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
 import { authorityPartition } from '#model/record/authorityRecord.ts';
 import { latestPatch } from '#model/versions/minors.ts';
-import type { TaskEvent } from '../../../tasks/shared/dispatch.ts';
+import type { TaskEvent } from '../../../tasks/steps/dispatch.ts';
 import { succeeds, type TestCluster } from '../support/cluster.ts';
 import { entered, rotate, stopAt } from '../support/executions.ts';
 import { groupOf, settled } from '../support/group.ts';

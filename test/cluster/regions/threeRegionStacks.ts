@@ -5,7 +5,7 @@ import { readAssembly } from '../../../infra/local/aws/cloudformation/assembly.t
 import { inOrder } from '../../../infra/local/aws/cloudformation/order.ts';
 import { createdResources } from '../../../infra/local/aws/cloudformation/resources.ts';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';
-import { listStacksOfRegion, parseListedRegions } from '../../../tasks/shared/decide/regionStacks.ts';
+import { listStacksOfRegion, parseListedRegions } from '../../../tasks/cluster/decide/regionStacks.ts';
 import {
   createdCluster,
   prepareTestCluster,

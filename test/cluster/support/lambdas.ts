@@ -2,7 +2,7 @@
 
 import type { HeldInvocations } from '../../../infra/local/aws/lambda/index.ts';
 import type { LocalAws } from '../../../infra/local/aws/localAws.ts';
-import type { Loss, TaskEvent } from '../../../tasks/shared/tasks.ts';
+import type { Loss, TaskEvent } from '../../../tasks/sharedTasks.ts';
 import { lossStates } from '../../../workflows/states/stateNames.ts';
 import { within } from './cluster.ts';
 

@@ -2,7 +2,7 @@
 import { expect } from '@jest/globals';
 import { problemsOf } from '../../../infra/cli/status/problems.ts';
 import { warningsOf } from '../../../infra/cli/status/warnings.ts';
-import { type BrokenLink, listBrokenLinks } from '../../../tasks/shared/decide/brokenLinks.ts';
+import { type BrokenLink, listBrokenLinks } from '../../../tasks/cluster/decide/brokenLinks.ts';
 import { type TestCluster, within } from './cluster.ts';
 import { readStatusHere } from './console.ts';
 

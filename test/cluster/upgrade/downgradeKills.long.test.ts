@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
 import { findHighestVersion } from '#model/versions/versions.ts';
-import type { TaskEvent } from '../../../tasks/shared/dispatch.ts';
+import type { TaskEvent } from '../../../tasks/steps/dispatch.ts';
 import { onTestFinished } from '../../jest/lifecycle.ts';
 import { exited } from '../../simulation/schedules/awsFaults.ts';
 import { startClients, underUpgrade } from '../support/clients.ts';

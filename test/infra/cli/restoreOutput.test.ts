@@ -10,7 +10,7 @@ await mockFunctionsOf(
   import.meta.resolve('../../../infra/cli/executions/start.ts'),
   import.meta.resolve('../../../infra/cli/shared/outputFile.ts'),
   import.meta.resolve('../../../infra/cli/shared/outputs.ts'),
-  import.meta.resolve('../../../tasks/shared/pauses.ts'),
+  import.meta.resolve('../../../tasks/cluster/readPauses.ts'),
 );
 const { SFNClient } = await import('@aws-sdk/client-sfn');
 const { followNested } = await import('../../../infra/cli/executions/nested.ts');
@@ -18,7 +18,7 @@ const { executionOf } = await import('../../../infra/cli/executions/start.ts');
 const { parse } = await import('../../../infra/cli/restore/command.ts');
 const { save } = await import('../../../infra/cli/shared/outputFile.ts');
 const { withCluster } = await import('../../../infra/cli/shared/outputs.ts');
-const { readPauseWarnings } = await import('../../../tasks/shared/pauses.ts');
+const { readPauseWarnings } = await import('../../../tasks/cluster/readPauses.ts');
 
 afterEach(() => void jest.restoreAllMocks());
 

@@ -2,8 +2,8 @@
 import { PassThrough } from 'node:stream';
 import { beforeAll, beforeEach, expect, jest, test } from '@jest/globals';
 import { unlock as runUnlock } from '../../../infra/cli/unlock/unlock.ts';
-import { renewLease } from '../../../tasks/shared/lease.ts';
-import { takeLock } from '../../../tasks/shared/underLock.ts';
+import { renewLease } from '../../../tasks/lock/lease.ts';
+import { takeLock } from '../../../tasks/steps/underLock.ts';
 import {
   deny,
   describedExecution,

@@ -4,7 +4,7 @@ import { latestPatch } from '#model/versions/minors.ts';
 import { findWaysOut } from '../../../infra/cli/status/halt.ts';
 import { problemsOf } from '../../../infra/cli/status/problems.ts';
 import { warningsOf } from '../../../infra/cli/status/warnings.ts';
-import { formatWays } from '../../../tasks/shared/decide/wayOut.ts';
+import { formatWays } from '../../../tasks/advice/decide/wayOut.ts';
 import { createCluster, patching } from '../../cluster/maintenance/maintainedCluster.ts';
 import { createAlarms, gated } from '../../cluster/support/alarmGate.ts';
 import { statusOf, type TestCluster, type TestClusterOptions } from '../../cluster/support/cluster.ts';

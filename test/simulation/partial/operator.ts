@@ -5,7 +5,7 @@ import { findProgrammingError } from '../../../agent/host/errors.ts';
 import { findWaysOut } from '../../../infra/cli/status/halt.ts';
 import { problemsOf } from '../../../infra/cli/status/problems.ts';
 import { warningsOf } from '../../../infra/cli/status/warnings.ts';
-import { formatWays } from '../../../tasks/shared/decide/wayOut.ts';
+import { formatWays } from '../../../tasks/advice/decide/wayOut.ts';
 import { type AdvisedStart, listAdvisedStarts } from '../../cluster/support/advisedStarts.ts';
 import { listAwsCommands, readStatusHere, runAws } from '../../cluster/support/console.ts';
 import { stop } from '../../cluster/support/executions.ts';

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { InvokeResult } from '../../../infra/local/aws/lambda/index.ts';
 import type { Disturbance } from '../../../infra/local/aws/wire/disturbanceRules.ts';
-import type { TaskEvent } from '../../../tasks/shared/dispatch.ts';
+import type { TaskEvent } from '../../../tasks/steps/dispatch.ts';
 import type { Random } from '../random.ts';
 import type { Scenario } from './scenario.ts';
 import type { Scene } from './scene.ts';

@@ -1,5 +1,5 @@
 /** Causes the faults of a schedule as states call their tasks. */
-import type { TaskEvent } from '../../../tasks/shared/dispatch.ts';
+import type { TaskEvent } from '../../../tasks/steps/dispatch.ts';
 import { seeded } from '../random.ts';
 import type { Call } from './fault.ts';
 import { faultNames, faults, faultsOf } from './faults.ts';

@@ -5,7 +5,7 @@
 
 import { quorum } from '#model/rules/membership.ts';
 import type { RecoveryPlan } from '../../../tasks/recovery/tasks.ts';
-import type { TaskEvent } from '../../../tasks/shared/dispatch.ts';
+import type { TaskEvent } from '../../../tasks/steps/dispatch.ts';
 import { describeGroup } from '../../cluster/support/group.ts';
 import { lockOf } from '../../cluster/support/record.ts';
 import type { Cluster } from '../etcdCluster.ts';

@@ -1,7 +1,7 @@
 /** An operator who stops executions at their states, and redrives them. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'expect';
-import type { TaskEvent } from '../../../tasks/shared/dispatch.ts';
+import type { TaskEvent } from '../../../tasks/steps/dispatch.ts';
 import { redrive, starterOf, stop } from '../../cluster/support/executions.ts';
 import { lockOf } from '../../cluster/support/record.ts';
 import type { Scene } from './scene.ts';

@@ -7,10 +7,10 @@ import { findInstance, terminateWithoutShutdown } from '../../../tasks/aws/insta
 import { placedInstances } from '../../../tasks/aws/instanceTypes.ts';
 import { deleteRoute } from '../../../tasks/aws/networks.ts';
 import { runDocument } from '../../../tasks/aws/runCommand.ts';
+import type { MemberReport } from '../../../tasks/cluster/decide/memberReports.ts';
+import { readHaltFacts } from '../../../tasks/halts/haltFacts.ts';
 import { requireSilentRegion, whyOldClusterMayContinue } from '../../../tasks/recovery/cluster/unfencedRegions.ts';
 import { regionInput } from '../../../tasks/regions/decide/regionRequest.ts';
-import type { MemberReport } from '../../../tasks/shared/decide/memberReports.ts';
-import { readHaltFacts } from '../../../tasks/shared/haltFacts.ts';
 import { stubVariable } from '../../environment.ts';
 import { partly } from '../../partly.ts';
 import { answer, awsError, groupWith, home, recordWith, requests, second, useScriptedAws } from '../scriptedAws.ts';

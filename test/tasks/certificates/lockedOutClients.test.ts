@@ -14,7 +14,7 @@ import { signCertificates } from '../../../tasks/certificates/index.ts';
 import { authorityState, moveAuthority } from '../../../tasks/certificates/moveAuthority.ts';
 import { openOwnAuthority } from '../../../tasks/certificates/ownAuthority.ts';
 import type { AuthorityStep } from '../../../tasks/certificates/tasks.ts';
-import { readClientWarnings } from '../../../tasks/shared/warnOfClients.ts';
+import { readClientWarnings } from '../../../tasks/steps/warnOfClients.ts';
 import { keysFor } from '../../cluster/support/certificateSigner.ts';
 import { stubVariable } from '../../environment.ts';
 import { pass } from '../../fakes/time.ts';

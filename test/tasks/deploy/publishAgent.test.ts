@@ -11,7 +11,7 @@ import { tableStays } from '../../infra/local/aws/tables.ts';
 import type { TasksAws } from '../localTasks.ts';
 
 const stored = jest.fn();
-jest.unstable_mockModule('../../../tasks/shared/storeRelease.ts', () => ({ handler: stored }));
+jest.unstable_mockModule('../../../tasks/steps/storeRelease.ts', () => ({ handler: stored }));
 const { openCustomResource, openTasksAws, putItem } = await import('../localTasks.ts');
 
 const Bucket = 'bucket-of-etcd';

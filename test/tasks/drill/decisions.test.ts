@@ -2,14 +2,14 @@
 import { describe, expect, test } from '@jest/globals';
 import type { Description, WatchedDrill } from '../../../agent/protocol.ts';
 import { reportText } from '../../../infra/cli/drill/text.ts';
+import type { MemberSurvey } from '../../../tasks/cluster/decide/clusterFacts.ts';
 import { drillPlan } from '../../../tasks/drill/decide/drillPlan.ts';
 import { type DrillFacts, drillProblems } from '../../../tasks/drill/decide/drillPreflight.ts';
 import { assessRepair, type RepairFacts } from '../../../tasks/drill/decide/drillReport.ts';
 import { drillInput } from '../../../tasks/drill/decide/drillRequest.ts';
-import type { MemberSurvey } from '../../../tasks/shared/decide/clusterFacts.ts';
 import { partly } from '../../partly.ts';
+import { factsOf, names, surveyOf } from '../cluster/decide/surveys.ts';
 import { groupOf, instance, reportOf, whole } from '../rotation/decide/rotationFacts.ts';
-import { factsOf, names, surveyOf } from '../shared/decide/surveys.ts';
 
 const nowMs = Date.parse('2026-03-02T00:00:00Z');
 const launch = { region: 'home', missingImage: null, lastFailure: null };

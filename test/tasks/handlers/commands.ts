@@ -1,8 +1,8 @@
 /** The commands that tasks send to agents, and what they conclude from Run Command's responses. */
 import { expect, jest, test } from '@jest/globals';
 import { drainAllowanceMs } from '#model/dns/propagation.ts';
+import { describeRunning, readSettledFacts, surveyMembers } from '../../../tasks/cluster/queryAgents.ts';
 import type { TaskName } from '../../../tasks/operations.ts';
-import { describeRunning, readSettledFacts, surveyMembers } from '../../../tasks/shared/queryAgents.ts';
 import { stubVariable, unstubVariables } from '../../environment.ts';
 import { commands } from '../../fakes/agents.ts';
 import { pass, skipTimers } from '../../fakes/time.ts';

@@ -3,8 +3,8 @@
 import { beforeEach, expect, test } from '@jest/globals';
 import { beginPause, toPauseRecord } from '#model/record/pause.ts';
 import { planText } from '../../../infra/cli/upgrade/plan.ts';
+import { nameHolder } from '../../../tasks/lock/decide/lockRules.ts';
 import type { TaskName } from '../../../tasks/operations.ts';
-import { nameHolder } from '../../../tasks/shared/decide/lock.ts';
 import { type Agent, setAgents } from '../../fakes/agents.ts';
 import { expiredClientWarning, recordExpiredClient } from '../expiredClient.ts';
 import { changeRecord } from '../regions/decide/regionFacts.ts';

@@ -8,7 +8,7 @@ import { handler as adoptionHandler } from '../../../tasks/adoption/index.ts';
 import { operations, type TaskName, type Tasks } from '../../../tasks/operations.ts';
 import { handler as regionsHandler } from '../../../tasks/regions/index.ts';
 import { handler as rotationHandler } from '../../../tasks/rotation/index.ts';
-import type { TaskEvent } from '../../../tasks/shared/dispatch.ts';
+import type { TaskEvent } from '../../../tasks/steps/dispatch.ts';
 import { handler as tlsHandler } from '../../../tasks/tls/index.ts';
 import { handler as upgradeHandler } from '../../../tasks/upgrade/index.ts';
 import { answerCommands, setAgents } from '../../fakes/agents.ts';

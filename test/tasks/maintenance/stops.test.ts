@@ -2,9 +2,9 @@
 import { expect, test } from '@jest/globals';
 import type { UpgradeRecord } from '#model/record/record.ts';
 import { detailsMark } from '#model/reports/faults.ts';
+import { summarizeHalt } from '../../../tasks/advice/decide/haltSummary.ts';
+import { explain, namesStop } from '../../../tasks/executions/decide/explainError.ts';
 import { type StopFacts, stopInForce } from '../../../tasks/maintenance/decide/stops.ts';
-import { explain, namesStop } from '../../../tasks/shared/decide/explanation.ts';
-import { summarizeHalt } from '../../../tasks/shared/decide/haltSummary.ts';
 import { partly } from '../../partly.ts';
 
 const [earlier, later] = ['2026-01-04T03:00:00.000Z', '2026-01-04T04:00:00.000Z'];

@@ -1,8 +1,8 @@
 /** A recovery that no member at home can tell the voters, because all are lost. Only the table is left. */
 import { marshall } from '@aws-sdk/util-dynamodb';
 import { beforeEach, expect, test } from '@jest/globals';
+import type { MemberReport } from '../../../tasks/cluster/decide/memberReports.ts';
 import { whyOldClusterMayContinue } from '../../../tasks/recovery/cluster/unfencedRegions.ts';
-import type { MemberReport } from '../../../tasks/shared/decide/memberReports.ts';
 import { stubVariable } from '../../environment.ts';
 import { partly } from '../../partly.ts';
 import { answer, home, recordWith, second, useScriptedAws } from '../scriptedAws.ts';

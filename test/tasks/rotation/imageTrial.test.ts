@@ -1,9 +1,9 @@
 /** An image becomes that of all launches only after a member has run it. */
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
 import { imagesOf } from '../../../infra/local/aws/ec2/images.ts';
+import { imageParameter, imageRoles } from '../../../tasks/aws/imageParameters.ts';
 import { readImage } from '../../../tasks/aws/images.ts';
 import { acceptImage } from '../../../tasks/rotation/imageTrial.ts';
-import { imageParameter, imageRoles } from '../../../tasks/shared/imageParameters.ts';
 import { openTasksAws, type TasksAws } from '../localTasks.ts';
 
 const [region, old, superseded, newest] = ['eu-west-1', 'ami-11111111', 'ami-22222222', 'ami-33333333'];

@@ -9,8 +9,8 @@ import { addObtainableReleases } from '../../../tasks/upgrade/obtainableReleases
 import type { CheckedUpgrade } from '../../../tasks/upgrade/tasks.ts';
 import { partly } from '../../partly.ts';
 import { nameArchive, storageHost, useGitHub } from '../../releases/gitHub.ts';
+import { surveyOf } from '../cluster/decide/surveys.ts';
 import { openTasksAws, type TasksAws } from '../localTasks.ts';
-import { surveyOf } from '../shared/decide/surveys.ts';
 
 const bucket = 'own-bucket';
 const gitHub = useGitHub();

@@ -10,7 +10,7 @@ import type {
   MetricAlarm,
   SetAlarmStateInput,
 } from '@aws-sdk/client-cloudwatch';
-import { parseAlarmName } from '../../../../tasks/shared/decide/alarmStates.ts';
+import { parseAlarmName } from '../../../../tasks/cluster/decide/alarmStates.ts';
 import type { AutoScaling } from '../autoscaling/index.ts';
 import { nameOf, type Provider, written } from '../cloudformation/provider.ts';
 import { createResourceReader } from '../cloudformation/resources.ts';

@@ -1,9 +1,9 @@
 /** Says what is running, and whether the operator must act. Pure. */
 
-import { nameAlarms } from '../../../../tasks/shared/decide/alarmStates.ts';
-import { describeHeldLock } from '../../../../tasks/shared/decide/haltSummary.ts';
-import { canResumeByRedrive } from '../../../../tasks/shared/decide/redrive.ts';
-import type { WayOut } from '../../../../tasks/shared/decide/wayOut.ts';
+import { describeHeldLock } from '../../../../tasks/advice/decide/haltSummary.ts';
+import type { WayOut } from '../../../../tasks/advice/decide/wayOut.ts';
+import { nameAlarms } from '../../../../tasks/cluster/decide/alarmStates.ts';
+import { canResumeByRedrive } from '../../../../tasks/executions/decide/redriveRules.ts';
 import { formatCommand, type HeldLock, introduceWaysOut, isKept } from '../heldLock.ts';
 import { shortName } from '../titles.ts';
 import type { Answer, ExecutionSummary, MembersView, UpkeepView } from '../views.ts';

@@ -1,8 +1,8 @@
 /** Answers which member is being changed. Pure. */
 import type { OperationStep } from '#model/record/record.ts';
 import { regionOfZone } from '#model/rules/regions.ts';
-import { describeInstance } from '../../../../tasks/shared/decide/haltSummary.ts';
-import { describeLost } from '../../../../tasks/shared/decide/strength.ts';
+import { describeInstance } from '../../../../tasks/advice/decide/haltSummary.ts';
+import { describeLost } from '../../../../tasks/cluster/decide/fullStrength.ts';
 import { type HeldLock, isKept } from '../heldLock.ts';
 import { shortName } from '../titles.ts';
 import type { Answer, ExecutionSummary, MembersView, UpkeepView } from '../views.ts';

@@ -2,7 +2,7 @@
 
 import { useState } from 'preact/hooks';
 import { regionOfZone } from '#model/rules/regions.ts';
-import { listPairs } from '../../../../tasks/shared/decide/regionStacks.ts';
+import { listPairs } from '../../../../tasks/cluster/decide/regionStacks.ts';
 import { listAwayRegions } from '../../links/places.ts';
 import type { Answer, ExecutionSummary, LinksView, MembersView } from '../views.ts';
 import { Button } from './button.tsx';

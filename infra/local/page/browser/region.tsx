@@ -1,6 +1,6 @@
 /** One region of the picture, with its members and the links between them. */
 
-import { listPairs } from '../../../../tasks/shared/decide/regionStacks.ts';
+import { listPairs } from '../../../../tasks/cluster/decide/regionStacks.ts';
 import { world } from '../../links/places.ts';
 import { paceBetween } from '../../links/rules.ts';
 import type { LinksView, MembersView } from '../views.ts';

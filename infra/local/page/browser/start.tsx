@@ -1,8 +1,8 @@
 /** The dialog that starts an operation: its choice, its fields with their JSON, and then its plan. */
 
 import { useState } from 'preact/hooks';
-import { describeNewStart } from '../../../../tasks/shared/decide/haltSummary.ts';
-import { formatInput, omitFields, type WayOut } from '../../../../tasks/shared/decide/wayOut.ts';
+import { describeNewStart } from '../../../../tasks/advice/decide/haltSummary.ts';
+import { formatInput, omitFields, type WayOut } from '../../../../tasks/advice/decide/wayOut.ts';
 import { type HeldLock, isKept } from '../heldLock.ts';
 import { shortName, titleOfMachine } from '../titles.ts';
 import type { MembersView, StateMachineView } from '../views.ts';

@@ -1,7 +1,7 @@
 /** The form of one state machine. If that has a dry run, Start appears only below the plan of the same input. */
 
 import { useState } from 'preact/hooks';
-import { formatInput } from '../../../../tasks/shared/decide/wayOut.ts';
+import { formatInput } from '../../../../tasks/advice/decide/wayOut.ts';
 import { dryRunPrefix } from '../../../cli/executions/names.ts';
 import { parseFields } from '../titles.ts';
 import { hasDryRun, validateStart } from '../validate.ts';

@@ -1,6 +1,6 @@
 import { createContext } from 'preact';
 import { useContext } from 'preact/hooks';
-import { getMachineName } from '../../../../tasks/shared/decide/executionName.ts';
+import { getMachineName } from '../../../../tasks/executions/decide/executionNames.ts';
 import { shortName } from '../../../cli/shared/memberNames.ts';
 import type { MemberView } from '../views.ts';
 import { hashOf } from './selection.ts';

@@ -1,6 +1,6 @@
 /** The ways out. A button only opens the form, so that the operator reads the plan before the start. */
 
-import { isUnlock, type WayOut } from '../../../../tasks/shared/decide/wayOut.ts';
+import { isUnlock, type WayOut } from '../../../../tasks/advice/decide/wayOut.ts';
 import { formatCommand } from '../heldLock.ts';
 import type { UpkeepView } from '../views.ts';
 import { Button, CopyButton } from './button.tsx';

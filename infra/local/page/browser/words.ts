@@ -1,6 +1,6 @@
 /** Words for statuses and times, so that the page never relies on colour alone. Pure. */
 
-import { splitSummary, withoutLockAdvice } from '../../../../tasks/shared/decide/explanation.ts';
+import { splitSummary, withoutLockAdvice } from '../../../../tasks/executions/decide/explainError.ts';
 import { stateNames } from '../../../../workflows/states/stateNames.ts';
 import { durationText } from '../../../cli/shared/text.ts';
 import { executionStatus } from '../executionStatus.ts';

@@ -1,7 +1,7 @@
 /** A member that is due does not begin its defragmentation while the cluster cannot spare it. */
 import { expect, jest, test } from '@jest/globals';
 import { createOwnDefragmentation } from '../../../../agent/duties/space/defragmentOwn.ts';
-import { buildLock } from '../../../../tasks/shared/decide/lock.ts';
+import { buildLock } from '../../../../tasks/lock/decide/lockRules.ts';
 import { partly } from '../../../partly.ts';
 import { startEtcdStub } from '../../etcdStub.ts';
 import { knownMember } from '../../model/members.ts';

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import type { ClientItem } from '#model/record/authorityRecord.ts';
 import { clientRecords } from '#model/reports/metrics.ts';
 import { queryCertifiedClients } from '#model/security/clientCertificates.ts';
-import { clientWarnings } from '../../../../tasks/shared/decide/clientWarnings.ts';
+import { clientWarnings } from '../../../../tasks/cluster/decide/clientWarnings.ts';
 
 const ms = (days: number) => Date.parse('2026-01-01T00:00:00Z') + days * 86_400_000;
 const at = (days: number) => new Date(ms(days)).toISOString();

@@ -4,7 +4,7 @@ import type { Description } from '../../../../agent/protocol.ts';
 import type { StatusFacts } from '../../../../infra/cli/status/facts.ts';
 import { problemsOf } from '../../../../infra/cli/status/problems.ts';
 import { warningsOf } from '../../../../infra/cli/status/warnings.ts';
-import { describeLinksOfQuorum, listBrokenLinks } from '../../../../tasks/shared/decide/brokenLinks.ts';
+import { describeLinksOfQuorum, listBrokenLinks } from '../../../../tasks/cluster/decide/brokenLinks.ts';
 import { agent } from './healthy.ts';
 import { changeAgents, changeInstances, inRegions, regionNames } from './inRegions.ts';
 

@@ -2,8 +2,8 @@
 
 import { expect } from '@jest/globals';
 import type { Problem } from '#model/reports/problems.ts';
+import { buildWait } from '../../../../tasks/advice/decide/wayOut.ts';
 import { parentField } from '../../../../tasks/input/machineInput.ts';
-import { buildWait } from '../../../../tasks/shared/decide/wayOut.ts';
 import { partly } from '../../../partly.ts';
 import { describeInChromium } from './chromium.ts';
 import { inspect, laptop } from './looks.ts';

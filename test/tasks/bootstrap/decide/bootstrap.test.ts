@@ -8,8 +8,8 @@ import { checkBootstrapInput } from '../../../../tasks/bootstrap/decide/bootstra
 import { deriveCommandState } from '../../../../tasks/bootstrap/decide/commandState.ts';
 import { searchInstances, searchRegions, toBootstrapMember } from '../../../../tasks/bootstrap/decide/members.ts';
 import { deriveRecordState, listMissingMembers } from '../../../../tasks/bootstrap/decide/recordState.ts';
-import { commandId } from '../../../../tasks/shared/decide/commandIds.ts';
-import { explain } from '../../../../tasks/shared/decide/explanation.ts';
+import { commandId } from '../../../../tasks/executions/decide/commandIds.ts';
+import { explain } from '../../../../tasks/executions/decide/explainError.ts';
 import { forAll } from '../../../forAll.ts';
 
 const instance = fc.record({

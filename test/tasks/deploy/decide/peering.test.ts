@@ -3,14 +3,14 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import type { PeeringConnection, RegionNetwork, Route } from '../../../../tasks/aws/networks.ts';
-import { connectionPlan } from '../../../../tasks/deploy/decide/connectionPlan.ts';
-import { disconnectionPlan } from '../../../../tasks/deploy/decide/disconnectionPlan.ts';
 import {
   liveStatuses,
   type PeeringCall,
   type PeeringFacts,
   type PeeringPlan,
-} from '../../../../tasks/shared/decide/peering.ts';
+} from '../../../../tasks/cluster/decide/peering.ts';
+import { connectionPlan } from '../../../../tasks/deploy/decide/connectionPlan.ts';
+import { disconnectionPlan } from '../../../../tasks/deploy/decide/disconnectionPlan.ts';
 import { forMany } from '../../../forAll.ts';
 
 const homeBlocks = ['10.42.3.0/24', '10.42.4.0/24'];

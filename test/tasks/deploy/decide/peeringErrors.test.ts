@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
+import type { PeeringCall } from '../../../../tasks/cluster/decide/peering.ts';
 import { meaningOf } from '../../../../tasks/deploy/decide/peeringErrors.ts';
-import type { PeeringCall } from '../../../../tasks/shared/decide/peering.ts';
 
 const calls: readonly PeeringCall['call'][] = [
   ...(['requestConnection', 'acceptConnection', 'deleteConnection', 'associateZone', 'disassociateZone'] as const),

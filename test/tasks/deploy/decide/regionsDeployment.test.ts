@@ -1,12 +1,12 @@
 import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
+import { parseListedRegions } from '../../../../tasks/cluster/decide/regionStacks.ts';
 import {
   droppedRegions,
   type RegionInUse,
   regionsRefusal,
   whyEntriesMoved,
 } from '../../../../tasks/deploy/decide/regionsDeployment.ts';
-import { parseListedRegions } from '../../../../tasks/shared/decide/regionStacks.ts';
 import { forAll } from '../../../forAll.ts';
 
 const [west, central, north] = ['eu-west-1', 'eu-central-1', 'eu-north-1'] as const;

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import type { PeeringConnection, RegionNetwork, Route } from '../../../../tasks/aws/networks.ts';
+import type { PeeringFacts } from '../../../../tasks/cluster/decide/peering.ts';
 import { type NetworkFacts, networkProblems } from '../../../../tasks/regions/decide/networkProblems.ts';
-import type { PeeringFacts } from '../../../../tasks/shared/decide/peering.ts';
 
 const blocks = { home: ['10.42.3.0/24', '10.42.4.0/24'], other: ['10.43.3.0/24'] } as const;
 const region = { home: 'eu-west-1', other: 'eu-central-1' } as const;

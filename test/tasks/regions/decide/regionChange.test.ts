@@ -5,6 +5,9 @@ import fc from 'fast-check';
 import { chooseTiming } from '#model/process/timing.ts';
 import type { RegionChangeRecord, TimingRecord } from '#model/record/record.ts';
 import type { GroupState } from '../../../../tasks/aws/group.ts';
+import type { MemberSurvey } from '../../../../tasks/cluster/decide/clusterFacts.ts';
+import { listStayingInAllGroups, stayingIds } from '../../../../tasks/cluster/decide/groupInstances.ts';
+import type { MemberReport } from '../../../../tasks/cluster/decide/memberReports.ts';
 import { selectMeasuringInstances } from '../../../../tasks/regions/decide/measuringInstances.ts';
 import {
   buildBegunChange,
@@ -17,9 +20,6 @@ import { chooseMove, listUnusedCapacity } from '../../../../tasks/regions/decide
 import { regionInput } from '../../../../tasks/regions/decide/regionRequest.ts';
 import { judgeRoundTrips, restartsTimeoutMs, withoutShortening } from '../../../../tasks/regions/decide/timing.ts';
 import type { CheckedRegionChange, NextMove, RegionMembers } from '../../../../tasks/regions/tasks.ts';
-import type { MemberSurvey } from '../../../../tasks/shared/decide/clusterFacts.ts';
-import { listStayingInAllGroups, stayingIds } from '../../../../tasks/shared/decide/group.ts';
-import type { MemberReport } from '../../../../tasks/shared/decide/memberReports.ts';
 import { forAll } from '../../../forAll.ts';
 import { partly } from '../../../partly.ts';
 import { instance, reportsOf } from '../../rotation/decide/rotationFacts.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
 import type { RegionChangeRecord } from '#model/record/record.ts';
+import type { MemberReport } from '../../../../tasks/cluster/decide/memberReports.ts';
 import { buildStep, chooseMove, listUnusedCapacity, numberMove } from '../../../../tasks/regions/decide/regionMove.ts';
 import type { NextMove } from '../../../../tasks/regions/tasks.ts';
-import type { MemberReport } from '../../../../tasks/shared/decide/memberReports.ts';
 import { partly } from '../../../partly.ts';
 import { reportOf } from '../../rotation/decide/rotationFacts.ts';
 import { changeRecord, groupIn } from './regionFacts.ts';

@@ -3,7 +3,9 @@
 import { describe, expect, test } from '@jest/globals';
 import { chooseTiming } from '#model/process/timing.ts';
 import type { TimingRecord } from '#model/record/record.ts';
+import { chooseRemainder } from '../../../../tasks/advice/decide/waysWithoutRegion.ts';
 import type { GroupState } from '../../../../tasks/aws/group.ts';
+import { parseListedRegions } from '../../../../tasks/cluster/decide/regionStacks.ts';
 import { listClientNeeds } from '../../../../tasks/regions/decide/clientNeeds.ts';
 import { listNextSteps, listStepsAfterGivingUp } from '../../../../tasks/regions/decide/nextSteps.ts';
 import {
@@ -16,8 +18,6 @@ import { listUnusedCapacity } from '../../../../tasks/regions/decide/regionMove.
 import { readRegionRequest } from '../../../../tasks/regions/decide/regionRequest.ts';
 import { describeLayouts, summarizePlan } from '../../../../tasks/regions/decide/summaries.ts';
 import type { RegionChangePlan } from '../../../../tasks/regions/tasks.ts';
-import { parseListedRegions } from '../../../../tasks/shared/decide/regionStacks.ts';
-import { chooseRemainder } from '../../../../tasks/shared/decide/silence.ts';
 import { partly } from '../../../partly.ts';
 import { changeRecord, groupIn } from './regionFacts.ts';
 

@@ -1,11 +1,11 @@
 /** Whole rotations, against a group that breaks its ties between zones at random. */
 
 import { expect, test } from '@jest/globals';
+import { warnOfZones } from '../../../../tasks/cluster/decide/zones.ts';
 import { withLeavingInstance } from '../../../../tasks/rotation/decide/balancing.ts';
 import { buildFirstRecord } from '../../../../tasks/rotation/decide/rotationPlan.ts';
 import { withReplacement } from '../../../../tasks/rotation/decide/rotationRecord.ts';
 import { decideRotationStep } from '../../../../tasks/rotation/decide/rotationStep.ts';
-import { warnOfZones } from '../../../../tasks/shared/decide/zones.ts';
 import { seeded } from '../../../simulation/random.ts';
 import { groupOf, instance, reportsOf } from './rotationFacts.ts';
 

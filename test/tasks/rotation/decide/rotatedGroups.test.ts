@@ -5,6 +5,7 @@ import fc from 'fast-check';
 import type { RotationRecord } from '#model/record/rotationRecord.ts';
 import { rotationView } from '../../../../infra/cli/operations/views/rotation.ts';
 import type { GroupState } from '../../../../tasks/aws/group.ts';
+import { listStayingInAllGroups } from '../../../../tasks/cluster/decide/groupInstances.ts';
 import {
   findNextGroup,
   findRotatedGroup,
@@ -21,7 +22,6 @@ import {
   withReplacement,
 } from '../../../../tasks/rotation/decide/rotationRecord.ts';
 import { decideRotationStep, sortForRotation } from '../../../../tasks/rotation/decide/rotationStep.ts';
-import { listStayingInAllGroups } from '../../../../tasks/shared/decide/group.ts';
 import { forMany } from '../../../forAll.ts';
 import { partly } from '../../../partly.ts';
 import { groupOf, instance, recordOf, reportsOf } from './rotationFacts.ts';

@@ -3,7 +3,7 @@
 import type { RotationRecord } from '#model/record/rotationRecord.ts';
 import type { Description } from '../../../../agent/protocol.ts';
 import type { GroupInstance, GroupState } from '../../../../tasks/aws/group.ts';
-import type { MemberReport } from '../../../../tasks/shared/decide/memberReports.ts';
+import type { MemberReport } from '../../../../tasks/cluster/decide/memberReports.ts';
 import { partly } from '../../../partly.ts';
 
 export const instance = (instanceId: string, zone = 'a', lifecycleState = 'InService'): GroupInstance => ({

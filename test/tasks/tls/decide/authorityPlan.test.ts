@@ -2,7 +2,7 @@
 import { describe, expect, test } from '@jest/globals';
 import type { MemberSecurity } from '../../../../agent/protocol.ts';
 import type { AuthorityState } from '../../../../tasks/certificates/tasks.ts';
-import type { MemberSurvey } from '../../../../tasks/shared/decide/clusterFacts.ts';
+import type { MemberSurvey } from '../../../../tasks/cluster/decide/clusterFacts.ts';
 import {
   authorityProblems,
   planAbandonedAuthority,
@@ -10,7 +10,7 @@ import {
 } from '../../../../tasks/tls/decide/authorityPlan.ts';
 import { authorityInput } from '../../../../tasks/tls/decide/authorityRequest.ts';
 import type { CheckedAuthorityRotation } from '../../../../tasks/tls/tasks.ts';
-import { factsOf, names, silentSurvey, surveyOf } from '../../shared/decide/surveys.ts';
+import { factsOf, names, silentSurvey, surveyOf } from '../../cluster/decide/surveys.ts';
 
 const print = (generation: number) => `print-${generation}`;
 

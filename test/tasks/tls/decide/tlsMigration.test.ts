@@ -2,9 +2,9 @@ import { describe, expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import { type TransportMode, transports } from '#model/record/start.ts';
 import type { MemberSecurity } from '../../../../agent/protocol.ts';
-import type { ClusterFacts } from '../../../../tasks/shared/decide/clusterFacts.ts';
-import { securityCommandId } from '../../../../tasks/shared/decide/commandIds.ts';
-import { chooseMember } from '../../../../tasks/shared/decide/nextMember.ts';
+import type { ClusterFacts } from '../../../../tasks/cluster/decide/clusterFacts.ts';
+import { chooseMember } from '../../../../tasks/cluster/decide/nextMember.ts';
+import { securityCommandId } from '../../../../tasks/executions/decide/commandIds.ts';
 import { fits, reconfigureTo } from '../../../../tasks/tls/decide/memberSecurity.ts';
 import {
   buildBegunMigration,
@@ -17,8 +17,8 @@ import {
 } from '../../../../tasks/tls/decide/tlsMigration.ts';
 import { forAll } from '../../../forAll.ts';
 import { partly } from '../../../partly.ts';
+import { factsOf, names, silentSurvey, surveyOf as surveyed } from '../../cluster/decide/surveys.ts';
 import type { Seen } from '../../rotation/decide/rotationFacts.ts';
-import { factsOf, names, silentSurvey, surveyOf as surveyed } from '../../shared/decide/surveys.ts';
 
 const [one, two] = ['1'.repeat(64), '2'.repeat(64)];
 

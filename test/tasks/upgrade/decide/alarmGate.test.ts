@@ -5,7 +5,7 @@ import { type AlarmGate, longestBakeSeconds } from '#model/record/alarmGate.ts';
 import { parseSettings } from '../../../../infra/cdk/settings/settings.ts';
 import { warningsOf } from '../../../../infra/cdk/settings/warnings.ts';
 import { planText } from '../../../../infra/cli/upgrade/plan.ts';
-import { judgeAlarms, parseAlarmName, warnOfSlowAlarms } from '../../../../tasks/shared/decide/alarmStates.ts';
+import { judgeAlarms, parseAlarmName, warnOfSlowAlarms } from '../../../../tasks/cluster/decide/alarmStates.ts';
 import {
   chooseBakeSeconds,
   continueBake,
@@ -16,7 +16,7 @@ import { summarizePlan } from '../../../../tasks/upgrade/decide/summaries.ts';
 import { planUpgrade } from '../../../../tasks/upgrade/decide/upgradePlan.ts';
 import { upgradeInput } from '../../../../tasks/upgrade/decide/upgradeRequest.ts';
 import { partly } from '../../../partly.ts';
-import { factsOf, surveyOf } from '../../shared/decide/surveys.ts';
+import { factsOf, surveyOf } from '../../cluster/decide/surveys.ts';
 
 const surveyAll = (versions: readonly string[]) =>
   versions.map((version, index) => surveyOf(`i-${index + 1}`, { version }));

@@ -7,7 +7,7 @@ import { chooseBackupMembers, planUpgrade } from '../../../../tasks/upgrade/deci
 import { buildBegunUpgrade, type UpgradeBeginning, withHop } from '../../../../tasks/upgrade/decide/upgradeRecord.ts';
 import { upgradeInput } from '../../../../tasks/upgrade/decide/upgradeRequest.ts';
 import { partly } from '../../../partly.ts';
-import { factsOf, names, surveyOf } from '../../shared/decide/surveys.ts';
+import { factsOf, names, surveyOf } from '../../cluster/decide/surveys.ts';
 
 const v35 = latestPatch('3.5');
 const v36 = latestPatch('3.6');

@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import type { UpgradeRecord } from '#model/record/record.ts';
 import type { Survey } from '../../../../agent/protocol.ts';
-import type { MemberSurvey } from '../../../../tasks/shared/decide/clusterFacts.ts';
+import type { MemberSurvey } from '../../../../tasks/cluster/decide/clusterFacts.ts';
 import { planAdmission } from '../../../../tasks/upgrade/decide/admission.ts';
 import { plainHop } from '../../../../tasks/upgrade/decide/hop.ts';
 import { upgradeTo } from '../../../../tasks/upgrade/decide/memberUpgrade.ts';
@@ -11,7 +11,7 @@ import { buildBegunUpgrade, withHop } from '../../../../tasks/upgrade/decide/upg
 import { upgradeInput } from '../../../../tasks/upgrade/decide/upgradeRequest.ts';
 import type { UpgradePlan } from '../../../../tasks/upgrade/tasks.ts';
 import { partly } from '../../../partly.ts';
-import { factsOf, silentSurvey, surveyOf } from '../../shared/decide/surveys.ts';
+import { factsOf, silentSurvey, surveyOf } from '../../cluster/decide/surveys.ts';
 
 const [from, to] = ['3.5.36', '3.6.17'];
 const releases = [from, to, '3.7.4'].map((version) => ({ version, from: 'official', arch: null }) as const);

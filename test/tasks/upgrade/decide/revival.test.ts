@@ -2,15 +2,15 @@
 
 import { expect, test } from '@jest/globals';
 import type { UpgradeRecord } from '#model/record/record.ts';
+import { type MemberSurvey, toReports } from '../../../../tasks/cluster/decide/clusterFacts.ts';
+import { mayQuorumNeed } from '../../../../tasks/cluster/decide/neededVoters.ts';
 import { judgeHaltedPatch } from '../../../../tasks/maintenance/decide/haltedPatch.ts';
-import { type MemberSurvey, toReports } from '../../../../tasks/shared/decide/clusterFacts.ts';
-import { mayQuorumNeed } from '../../../../tasks/shared/decide/neededVoters.ts';
 import { upgradeProblems } from '../../../../tasks/upgrade/decide/upgradeFacts.ts';
 import { planUpgrade } from '../../../../tasks/upgrade/decide/upgradePlan.ts';
 import { buildBegunUpgrade } from '../../../../tasks/upgrade/decide/upgradeRecord.ts';
 import { upgradeInput } from '../../../../tasks/upgrade/decide/upgradeRequest.ts';
 import { partly } from '../../../partly.ts';
-import { factsOf, silentSurvey, surveyOf } from '../../shared/decide/surveys.ts';
+import { factsOf, silentSurvey, surveyOf } from '../../cluster/decide/surveys.ts';
 
 const [from, to] = ['3.5.31', '3.5.36'];
 

@@ -7,8 +7,8 @@ import { buildBegunUpgrade, withFinishedHop, withHop } from '../../../../tasks/u
 import { upgradeInput } from '../../../../tasks/upgrade/decide/upgradeRequest.ts';
 import type { CheckedUpgrade, Hop } from '../../../../tasks/upgrade/tasks.ts';
 import { partly } from '../../../partly.ts';
+import { factsOf, names, silentSurvey, surveyOf } from '../../cluster/decide/surveys.ts';
 import { groupOf, instance, whole } from '../../rotation/decide/rotationFacts.ts';
-import { factsOf, names, silentSurvey, surveyOf } from '../../shared/decide/surveys.ts';
 
 const facts = (changes: Partial<UpgradeFacts> = {}): UpgradeFacts =>
   factsOf(

@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals';
 import type { UpgradeRecord } from '#model/record/record.ts';
 import { latestPatch } from '#model/versions/minors.ts';
 import { buildLadderFacts, type Release, upgradeProblems } from '../../../../tasks/upgrade/decide/upgradeFacts.ts';
-import { factsOf, names, silentSurvey, surveyOf } from '../../shared/decide/surveys.ts';
+import { factsOf, names, silentSurvey, surveyOf } from '../../cluster/decide/surveys.ts';
 
 const surveys = [
   silentSurvey('i-3'),

@@ -5,8 +5,8 @@ import { warnOfWaitingPatch } from '../../../../tasks/maintenance/decide/facts.t
 import type { Planned } from '../../../../tasks/upgrade/decide/upgradePlan.ts';
 import { planUpgrade } from '../../../../tasks/upgrade/decide/upgradePlan.ts';
 import { upgradeInput } from '../../../../tasks/upgrade/decide/upgradeRequest.ts';
+import { factsOf, surveyOf } from '../../cluster/decide/surveys.ts';
 import { groupOf, instance } from '../../rotation/decide/rotationFacts.ts';
-import { factsOf, surveyOf } from '../../shared/decide/surveys.ts';
 
 function plan(version: string, input: object, survey: object = {}, more: object = {}) {
   const releases = ['3.5.36', '3.6.8', '3.6.9', '3.6.10', '3.6.17'].map(

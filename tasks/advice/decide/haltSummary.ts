@@ -1,0 +1,125 @@
+/** The beginning of the cause of a halt: what happened, at which member, and what to do next. Pure. */
+
+import type { LockRecord, OperationStep } from '#model/record/record.ts';
+import { type FaultName, faults, isFaultName } from '#model/reports/faults.ts';
+import { nameAlarms } from '../../cluster/decide/alarmStates.ts';
+import { describeLost, isSymptomOfLoss } from '../../cluster/decide/fullStrength.ts';
+import { getMachineName, isOwnStep, isTakeBack } from '../../executions/decide/executionNames.ts';
+import { namesStop } from '../../executions/decide/explainError.ts';
+import type { Explanation } from '../../sharedTasks.ts';
+import { formatWays, repeatsFailedStep, type WayOut } from './wayOut.ts';
+
+interface Finding {
+  readonly what: string;
+  /** What has to happen before the operation continues. Absent: nothing. */
+  readonly remedy?: string;
+}
+
+interface HaltContext {
+  /** Undefined if it could not be read. */
+  readonly lock: LockRecord | null | undefined;
+  /** The instances that the operation has lost. */
+  readonly lost?: readonly string[];
+  /** As listWaysOut. Undefined if its facts could not be read. */
+  readonly ways?: readonly WayOut[] | undefined;
+}
+
+/** A cause cannot change, but the cluster can. */
+const seeStatus = 'Run status for the advice that applies now';
+
+/** Returns whether Maintenance has started the execution. Its next step could make any advice false. */
+export const isOfMaintenance = (execution: string): boolean => isOwnStep(execution) || isTakeBack(execution);
+
+/** @param execution ARN of the execution that halts */
+export function summarizeHalt(execution: string, failure: Explanation, context: HaltContext): string {
+  const { lock } = context;
+  if (lock !== undefined && lock?.holder !== execution)
+    return `Halted: this execution no longer holds the lock. ${seeStatus}.`;
+  const halted = `Halted${describeFailure(failure, lock)}`;
+  if (isOfMaintenance(execution))
+    return `${halted}. Maintenance has started this operation, and decides how it continues. ${seeStatus}.`;
+  return `${[halted, ...advise(failure, context), seeStatus].join('. ')}.`;
+}
+
+/** As summarizeHalt, for the execution of an internal machine. Its parent may continue, so it gives no advice. */
+export function summarizeFailedStep(parent: string, failure: Explanation, lock: HaltContext['lock']): string {
+  // A reader would take the member of the step for the lost one.
+  const namesStep = lock?.holder === parent && failure.error !== 'InstanceLost';
+  const what = describeFailure(failure, namesStep ? lock : null);
+  return `Step failed${what}. The execution of ${getMachineName(parent)} decides whether the operation continues. ${seeStatus}.`;
+}
+
+function describeFailure(failure: Explanation, lock: HaltContext['lock']): string {
+  return `${describeStep(lock?.step)}: ${findWhatHappened(failure, lock).what}`;
+}
+
+/** Returns sentences without their full stops. */
+function advise(failure: Explanation, { lock, lost = [], ways }: HaltContext): readonly string[] {
+  if (ways === undefined) return [];
+  const loss = lost.length === 0 ? [] : [describeLost(lost)];
+  const remedy = lost.length > 0 && isSymptomOfLoss(failure) ? awaitSuccessor : findWhatHappened(failure, lock).remedy;
+  const meanwhile = `Meanwhile, ${describeHeldLock(lock ?? {})}`;
+  return [...loss, ...(remedy && repeatsFailedStep(ways) ? [remedy] : []), formatWays(ways, true), meanwhile];
+}
+
+/** Returns ` at member 2 of 3 (i-0123)`, or nothing between the steps of members. */
+export function describeStep(step: OperationStep | undefined): string {
+  if (step === undefined) return '';
+  const instance = describeInstance(step);
+  return ` at ${step.position}${instance && ` (${instance})`}`;
+}
+
+/** Returns `i-0123`, `i-0123 in eu-central-1` or `a new instance in eu-central-1`, as far as that is known. */
+export function describeInstance({ instanceId, region }: Pick<OperationStep, 'instanceId' | 'region'>): string {
+  return region ? `${instanceId || 'a new instance'} in ${region}` : instanceId;
+}
+
+type Allowances = Pick<LockRecord, 'allowsJoining' | 'allowsRepairs'>;
+
+export const replacesLostMembers = (lock: Allowances): boolean => Boolean(lock.allowsJoining || lock.allowsRepairs);
+
+/** Returns what the lock of an execution that has ended pauses (agent/model/rules/lockRules.ts). */
+export function describeHeldLock(lock: Allowances): string {
+  if (lock.allowsRepairs) return 'no other operation starts, but the agents replace a lost member';
+  const paused = lock.allowsJoining ? 'the agents remove no dead member' : 'no lost member is replaced';
+  return `${paused}, and no other operation starts`;
+}
+
+/** Returns a sentence without its full stop if a new upgrade can take over the lock and continue; otherwise null. */
+export function describeNewStart(ways: readonly WayOut[]): string | null {
+  const canResume = ways.some(({ kind, machine }) => kind === 'resume' && machine === 'RollingUpgrade');
+  return canResume ? 'Starting the upgrade again with the same input resumes it' : null;
+}
+
+const awaitSuccessor = 'Wait until status shows all members as healthy';
+const fixIt = 'Fix the cause';
+
+/** For the errors whose general meaning says too little. */
+const findings: Readonly<Partial<Record<FaultName | 'States.Timeout', Finding>>> = {
+  'States.Timeout': { what: 'a step has not ended in time', remedy: fixIt },
+  InstanceLost: { what: 'the cluster lacks its full strength', remedy: awaitSuccessor },
+  MemberNotHealthy: { what: 'not all members are healthy', remedy: 'Repair the member that the details name' },
+  MemberNotUpgraded: { what: 'the member did not become healthy after its restart', remedy: fixIt },
+  UnsafeToStop: { what: 'the member was not stopped, because that was not safe', remedy: fixIt },
+  TimeIsUp: { what: 'the time in the input "until" is over' },
+};
+
+function findWhatHappened({ error, cause }: Explanation, lock: HaltContext['lock']): Finding {
+  const { step, alarmHalt } = lock ?? {};
+  if (alarmHalt) return { what: `${nameAlarms(alarmHalt.alarms)} fired` };
+  if (namesStop(cause)) return { what: 'an operator has stopped its step' };
+  if (error === 'InstanceNotReachable' || error === 'States.HeartbeatTimeout')
+    return { what: `${nameSilentAgent(cause, step)} does not answer`, remedy: 'Repair the agent' };
+  const known = findings[error as FaultName];
+  if (known !== undefined) return known;
+  if (!isFaultName(error)) return { what: `a step has failed with ${error}`, remedy: fixIt };
+  const [meaning = ''] = faults[error].meaning.split(/\.(?: |$)/);
+  return { what: meaning.replace(/^[A-Z]/, (letter) => letter.toLowerCase()), remedy: fixIt };
+}
+
+/** A lost heartbeat has no cause. It is that of the member itself, unless another member watches its replacement. */
+function nameSilentAgent(cause: string, step: OperationStep | undefined): string {
+  const named = /\bi-[0-9a-f]+\b/.exec(cause)?.[0];
+  if (named !== undefined) return named === step?.instanceId ? 'its agent' : `the agent of ${named}`;
+  return step?.position.startsWith('member') ? 'its agent' : 'an agent';
+}

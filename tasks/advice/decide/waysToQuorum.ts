@@ -1,0 +1,52 @@
+/** The ways back to a quorum while all regions answer. Halts and `status` take them from here. Pure. */
+
+import { blocksJoining } from '#model/record/adoption.ts';
+import { isRunning, mayAdviseRecovery } from '#model/rules/assessment.ts';
+import { assessCluster, isStopped, type SeenCluster } from '../../cluster/decide/clusterPicture.ts';
+import { buildWait, type WayOut } from './wayOut.ts';
+
+const recovery: WayOut = {
+  kind: 'recover',
+  machine: 'RecoverCluster',
+  input: { dryRun: true },
+  goal: '',
+  isFinal: true,
+};
+
+/** Returns whether the members are down on purpose, or are not the ones that hold the data. */
+export function isWithoutOwnQuorum({ adoption = 'none', group }: SeenCluster): boolean {
+  // Before the instances join, and in a rollback, the quorum is that of the old cluster.
+  if (adoption !== 'none' && blocksJoining({ phase: adoption })) return true;
+  return group.instances.some(({ agent }) => agent?.problems.some(({ heading }) => heading === 'cluster-replaced'));
+}
+
+/** Returns the ways that end with a recovery; none unless the assessment allows that advice. */
+export function listWaysToRecovery(seen: SeenCluster): readonly WayOut[] {
+  const { judgeRecovery, couldBeQuorum, voters } = assessCluster(seen);
+  const verdict = judgeRecovery();
+  if (!mayAdviseRecovery(verdict) || isWithoutOwnQuorum(seen)) return [];
+  if (verdict === 'required') return [{ ...recovery, goal: 'plan a recovery of the quorum' }];
+  const lastResort = { ...recovery, goal: 'plan a recovery of the quorum, unless the missing members can start again' };
+  const stopped = seen.group.instances
+    .filter((one) => isStopped(one) && voters.some(({ id }) => id === one.instanceId))
+    .map(({ instanceId }) => instanceId)
+    .sort();
+  if (stopped.length === 0 || !couldBeQuorum((voter) => isRunning(voter) || stopped.includes(voter.id)))
+    return [lastResort];
+  return [buildWait(`keep every write, start ${stopped.join(', ')} and check again`), lastResort];
+}
+
+/** Returns the way for a cluster that is not seen to serve, and that a recovery must not touch. */
+export function buildWaitForQuorum(seen: SeenCluster): WayOut {
+  const verdict = assessCluster(seen).judgeRecovery();
+  if (verdict === 'needless')
+    return {
+      ...buildWait('wait for the voters to elect a leader, and check again'),
+      remark: 'Enough of them run. If that takes more than a minute, repair their connections on port 2380',
+    };
+  const remark =
+    seen.regions === undefined
+      ? 'Meanwhile, etcdctl endpoint health shows whether clients are served'
+      : 'Meanwhile, status with --region and each other region shows whether the members there serve';
+  return { ...buildWait('wait until the state of the voters is known, and check again'), remark };
+}

@@ -1,0 +1,147 @@
+/** Problems that prevent operations on running members. Pure. */
+
+import { commonNames } from '#model/security/certificates.ts';
+import { lockProblems } from '../../lock/decide/lockRules.ts';
+import { describeLinksOfQuorum } from './brokenLinks.ts';
+import { type ClusterFacts, type MemberSurvey, toReports } from './clusterFacts.ts';
+import { capacityProblems, instanceProblems, listStayingInAllGroups } from './groupInstances.ts';
+import {
+  dataProblems,
+  foreignNames,
+  foreignProblems,
+  healthProblems,
+  listedNames,
+  listProblems,
+} from './memberReports.ts';
+
+export interface Problems {
+  /** Problems that do not disappear by themselves. */
+  readonly lasting: readonly string[];
+  /** Problems that may be transient, such as an election. */
+  readonly passing: readonly string[];
+}
+
+/** Allowed difference between the clocks of an instance and of the task in milliseconds. */
+const clockToleranceMs = 10_000;
+/**
+ * Raft entries by which a member may lag behind. etcd keeps 5,000 for members that catch up (numberOfCatchUpEntries).
+ */
+const raftReach = 1_000;
+
+/**
+ * Returns the problems that prevent any operation on running members.
+ * @param changed participle for the messages, such as `upgraded`
+ */
+export function operationProblems(facts: ClusterFacts, changed: string): Problems {
+  const { bootstrap, rotation, upgrade, surveys } = facts;
+  const reports = toReports(surveys);
+  const halted = upgrade !== null && upgrade.endedAt === undefined ? upgrade : null;
+  return {
+    lasting: [
+      ...(bootstrap?.createdAt === undefined
+        ? ['the cluster is not marked as created: run ClusterBootstrap first']
+        : []),
+      ...lockProblems(facts),
+      ...(halted !== null
+        ? [`the upgrade that started at ${halted.beganAt} has not ended: end it first, as status advises`]
+        : []),
+      ...(rotation !== null && rotation.restoredAt === undefined
+        ? [
+            `the rotation that started at ${rotation.beganAt} has not restored the Auto Scaling group: start RotateInstances again first`,
+          ]
+        : []),
+      ...dataProblems(reports, facts.holderEnded),
+      ...surveys.flatMap(clockProblems),
+    ],
+    passing: passingProblems(facts, changed),
+  };
+}
+
+/**
+ * Returns the problems that may be transient.
+ * @param changed as operationProblems
+ */
+export function passingProblems(facts: ClusterFacts, changed: string): readonly string[] {
+  const { surveys } = facts;
+  const reports = toReports(surveys);
+  return [
+    ...groupProblems(facts, changed),
+    ...authProblems(surveys, healthProblems(reports)),
+    ...listProblems(reports, []),
+    ...reachProblems(surveys),
+  ];
+}
+
+/** Returns the broken links between regions, for an operation that stops members: the others may then be no quorum. */
+export function linkProblems(surveys: readonly MemberSurvey[]): readonly string[] {
+  const agents = toReports(surveys).flatMap(({ instanceId, description }) =>
+    description === null ? [] : { instanceId, zone: description.zone, agent: description },
+  );
+  return describeLinksOfQuorum(agents);
+}
+
+/**
+ * Returns members without an instance in the group, and instances that are not members: a member was lost in the
+ * meantime.
+ */
+export function unmatchedMembers(surveys: readonly MemberSurvey[]): readonly string[] {
+  const listed = listedNames(toReports(surveys));
+  // Without any answer, the member list is unknown.
+  if (listed.length === 0) return [];
+  const names = surveys.map(({ instanceId }) => instanceId);
+  const foreign = foreignNames(toReports(surveys));
+  return [
+    ...foreignProblems(toReports(surveys)),
+    ...listed
+      .filter((name) => !names.includes(name) && !foreign.includes(name))
+      .map((name) => `the member ${name} has no instance in the Auto Scaling group`),
+    ...names.filter((name) => !listed.includes(name)).map((name) => `${name} is not a member`),
+  ];
+}
+
+function groupProblems({ groups, surveys }: ClusterFacts, changed: string): string[] {
+  const listed = new Set(
+    surveys.flatMap(({ survey }) => survey?.description.member?.members.map(({ name }) => name) ?? []),
+  );
+  return [
+    ...capacityProblems(groups),
+    ...instanceProblems(listStayingInAllGroups(groups)),
+    ...(listed.size === 2
+      ? [`a cluster of two members cannot be ${changed} without downtime: add a third member first`]
+      : []),
+  ];
+}
+
+/**
+ * With etcd authentication, agents without a user see all members as unhealthy. Returns one problem that explains this.
+ * Upgrades and the way back to plain HTTP depend on whether it is enabled, so one member must have answered that.
+ */
+function authProblems(surveys: readonly MemberSurvey[], problems: readonly string[]): readonly string[] {
+  const isUnknown = surveys.length > 0 && surveys.every(({ survey }) => survey?.authEnabled === null);
+  if (problems.length === 0 && isUnknown) return ['no member has answered whether etcd authentication is enabled'];
+  if (problems.length === 0 || !surveys.some(({ survey }) => survey?.authEnabled)) return problems;
+  return [
+    `etcd authentication is enabled, and the agents cannot check the members. They need TLS and a user ${commonNames.client} with the role root (docs/security.md, "Users of etcd"). Or disable authentication for the upgrade (etcdctl auth disable), and enable it afterwards. For the upgrade to 3.5, etcd requires that (etcd issue 11943)`,
+  ];
+}
+
+/** Returns a problem if the clock of the member is wrong. */
+export function clockProblems({ instanceId, survey, askedAtMs, answeredAtMs }: MemberSurvey): string[] {
+  if (survey === null) return [];
+  // The agent has read its clock at some time during the query, which can take longer than the tolerance.
+  const apartMs = Math.max(askedAtMs - survey.clockMs, survey.clockMs - answeredAtMs);
+  if (apartMs <= clockToleranceMs) return [];
+  return [
+    `the clock of ${instanceId} is ${Math.round(apartMs / 1000)} s off: check its time synchronization (chronyd)`,
+  ];
+}
+
+function reachProblems(surveys: readonly MemberSurvey[]): string[] {
+  const known = surveys.flatMap(({ instanceId, survey }) =>
+    survey?.raftIndex == null ? [] : [{ instanceId, raftIndex: survey.raftIndex }],
+  );
+  const newest = Math.max(0, ...known.map(({ raftIndex }) => raftIndex));
+  return known
+    .filter(({ raftIndex }) => newest - raftIndex > raftReach)
+    .map(({ instanceId, raftIndex }) => `${instanceId} is ${newest - raftIndex} raft entries behind`);
+}

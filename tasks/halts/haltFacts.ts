@@ -1,0 +1,99 @@
+/** Reads the facts for the ways out of a halt, and adds those to a refusal. */
+
+import type { LockRecord } from '#model/record/record.ts';
+import { Fault } from '#model/reports/faults.ts';
+import { formatWays, type HaltFacts, type WayOut } from '../advice/decide/wayOut.ts';
+import { describeSilence } from '../advice/decide/waysWithoutRegion.ts';
+import { readTrustedGenerations } from '../aws/authorityRecord.ts';
+import {
+  isNeverCreated,
+  readActiveRegions,
+  readAdoption,
+  readRegionChange,
+  readSettings,
+  readUpgrade,
+} from '../aws/record.ts';
+import { readAlarmStates } from '../cluster/readAlarmStates.ts';
+import { readLockFacts } from '../lock/lockHolder.ts';
+import type { Explanation } from '../sharedTasks.ts';
+import { findSuspectedPatch } from '../upgrade/decide/revival.ts';
+import { listWaysOut } from './decide/chooseWays.ts';
+import { readHaltedOperation } from './haltedOperation.ts';
+import { readInTime, readWithinMs } from './readInTime.ts';
+import { readSeenCluster } from './readSeenCluster.ts';
+
+const adviseWithinMs = 3 * readWithinMs;
+
+type AlarmFacts = Pick<HaltFacts, 'firing' | 'hasUnreadAlarms'>;
+const quietAlarms: AlarmFacts = { firing: [] };
+const unreadAlarms: AlarmFacts = { firing: [], hasUnreadAlarms: true };
+
+export async function readHaltFacts(lock: LockRecord, execution: string): Promise<HaltFacts> {
+  const [upgrade, regionChange, members, alarms = unreadAlarms, adoption, trustedGenerations, operation] =
+    await Promise.all([
+      readUpgrade(),
+      readRegionChange(),
+      readSeenCluster(execution),
+      lock.purpose === 'RollingUpgrade' ? readInTime(readAlarms()) : quietAlarms,
+      lock.purpose === 'AdoptCluster' ? readAdoption() : null,
+      lock.purpose === 'RotateCertificateAuthority' ? readInTime(readTrustedGenerations()) : undefined,
+      readInTime(readHaltedOperation(lock)),
+    ]);
+  return {
+    lock,
+    upgrade,
+    regionChange,
+    ...members,
+    returnsTo: findSuspectedPatch(upgrade, members.reports, members.seen.group.desired, Date.now())?.from,
+    ...alarms,
+    adoption: adoption?.phase,
+    trustedGenerations,
+    ...operation,
+  };
+}
+
+/** Adds the regions that are silent now, because a failure often shows only a consequence, such as a lost heartbeat. */
+export async function explainSilence(explanation: Explanation): Promise<Explanation> {
+  const readState = async (): Promise<string | undefined> => {
+    if (explanation.error === 'InvalidInput' || (await readActiveRegions()).length < 2 || (await isNeverCreated()))
+      return undefined;
+    const { seen, silence } = await readSeenCluster('explanation');
+    if (silence === undefined) return undefined;
+    const { regions } = silence;
+    return `${regions.join(' and ')} cannot be reached now. ${describeSilence(seen, regions)}. Run status for the ways out`;
+  };
+  const state = await readInTime(readState(), adviseWithinMs);
+  return state === undefined ? explanation : { ...explanation, cause: `${explanation.cause}. ${state}` };
+}
+
+/** Returns undefined if the facts cannot be read. */
+export function readWaysOut(lock: LockRecord, execution: string): Promise<readonly WayOut[] | undefined> {
+  return readInTime(readHaltFacts(lock, execution).then(listWaysOut), adviseWithinMs);
+}
+
+async function readAlarms(): Promise<AlarmFacts> {
+  const gate = (await readSettings())?.alarmGate;
+  if (gate === undefined) return quietAlarms;
+  const { firing, unknown } = await readAlarmStates(gate.alarms);
+  return { firing, hasUnreadAlarms: unknown !== null };
+}
+
+interface PlanInput {
+  readonly execution: string;
+  readonly request: { readonly action: string };
+}
+
+/** Returns a planning task whose refusals name the other ways out, if an execution of its machine has halted. */
+export function withWaysOut<Input extends PlanInput, Plan>(
+  plan: (input: Input) => Promise<Plan>,
+): (input: Input) => Promise<Plan> {
+  return (input) =>
+    plan(input).catch(async (error: unknown) => {
+      if (!(error instanceof Fault)) throw error;
+      const { execution, request } = input;
+      const { lock, holderEnded } = (await readInTime(readLockFacts(execution))) ?? {};
+      const ways = (lock && holderEnded && (await readWaysOut(lock, execution))) || [];
+      const others = ways.filter((way) => way.input.action !== request.action);
+      throw others.length === 0 ? error : new Fault(error.name, `${error.message}. ${formatWays(others)}`);
+    });
+}

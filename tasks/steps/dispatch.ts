@@ -1,0 +1,54 @@
+/** The entry of a Lambda function that runs several tasks. */
+import { Fault } from '#model/reports/faults.ts';
+import { describeError } from '../../agent/host/errors.ts';
+import { namePassingError } from '../aws/passingErrors.ts';
+import { refuseStaleTask } from '../halts/checkRedrive.ts';
+import type { Handler, Operation, operations, TaskName } from '../operations.ts';
+import type { TaskEvent } from '../sharedTasks.ts';
+
+export type { TaskEvent };
+
+export type Handlers<Names extends TaskName> = {
+  readonly [Name in Names]: Handler<Name>;
+};
+
+/** Handlers of all tasks that an operation's function runs. */
+export type HandlersOf<Name extends Operation> = Handlers<keyof (typeof operations)[Name] & TaskName>;
+
+/**
+ * Runs the task that a state names, and writes one JSON line about the call to the function's log.
+ * @throws Fault `InvalidInput` if the function has no such task, `Redriven`, `AwsUnavailable`, and every fault of the task itself
+ */
+export async function dispatch<Names extends TaskName>(handlers: Handlers<Names>, event: TaskEvent): Promise<unknown> {
+  const { task, input, state, execution } = event;
+  const began = performance.now();
+  const log = (outcome: string) => {
+    const ms = Math.round(performance.now() - began);
+    const line = { at: new Date().toISOString(), execution, state, task, member: findMemberName(input), ms, outcome };
+    process.stdout.write(`${JSON.stringify(line)}\n`);
+  };
+  try {
+    if (!Object.hasOwn(handlers, task))
+      throw new Fault(
+        'InvalidInput',
+        `the state '${state}' calls the task '${task}', which this function does not have: deploy the stack, then start the operation again`,
+      );
+    await refuseStaleTask(event);
+    const output = await (handlers[task as Names] as (input: unknown) => Promise<unknown>)(input);
+    log('succeeded');
+    return output;
+  } catch (error) {
+    log(`${(error as Error).name}: ${describeError(error)}`);
+    throw namePassingError(error as Error);
+  }
+}
+
+/**
+ * Returns the name of the member that the task's input names. For a task about the whole cluster it is undefined, and
+ * not logged.
+ */
+export function findMemberName(input: unknown): string | undefined {
+  const { member, old, newMember } = (input ?? {}) as Readonly<Record<string, unknown>>;
+  const one = member ?? newMember ?? old;
+  return typeof one === 'string' ? one : (one as { name?: string } | undefined)?.name;
+}

@@ -1,0 +1,109 @@
+/** The tasks that every operation under the lock has. */
+
+import type { LockRecord } from '#model/record/record.ts';
+import { Fault } from '#model/reports/faults.ts';
+import { metricRecord } from '#model/reports/metrics.ts';
+import { freed } from '#model/rules/lockRules.ts';
+import { fallBackTo } from '../../agent/host/errors.ts';
+import { isOfMaintenance, summarizeFailedStep, summarizeHalt } from '../advice/decide/haltSummary.ts';
+import { environment } from '../aws/environment.ts';
+import { hasEnded } from '../aws/executions.ts';
+import { readGroups } from '../aws/group.ts';
+import { audit, readLock, replaceLock } from '../aws/record.ts';
+import { listDeparted } from '../cluster/decide/fullStrength.ts';
+import { addStoringFailure, explain, withoutLockAdvice } from '../executions/decide/explainError.ts';
+import { explainSilence, readWaysOut } from '../halts/haltFacts.ts';
+import { readInTime } from '../halts/readInTime.ts';
+import { buildLock } from '../lock/decide/lockRules.ts';
+import { lockFactsOf } from '../lock/lockHolder.ts';
+import type { Handler } from '../operations.ts';
+
+const attempts = 3;
+
+/**
+ * Takes the operation lock for an execution, also from one that has ended (`mayTakeOver`): an operator resumes an
+ * operation by starting its machine again.
+ * @throws Fault `LockHeld`, with the holder
+ */
+export const takeLock: Handler<'takeLock'> = async (request) => {
+  const { execution, purpose } = request;
+  const cluster = environment('CLUSTER');
+  for (let attempt = 1; ; attempt++) {
+    const before = await readLock();
+    const { lock, holderEnded } = await lockFactsOf(before, execution);
+    const nowMs = Date.now();
+    const after = buildLock(lock, { ...request, cluster, nowMs, holderEnded });
+    if (await replaceLock(before, after)) {
+      if (before?.token !== after.token)
+        await auditTaken(execution, purpose, new Date(nowMs).toISOString(), before, after);
+      if (lock?.holder !== undefined && lock.token !== after.token) await endAlarmOfHalt(cluster, execution, nowMs);
+      return { token: after.token };
+    }
+    // Another execution changed the lock in the meantime. The next attempt reads it again.
+    if (attempt === attempts)
+      throw new Fault(
+        'LockHeld',
+        `the operation lock of cluster ${cluster} changed during each of ${attempts} attempts to take it: start the execution again`,
+      );
+  }
+};
+
+/**
+ * Publishes that the lock has a new holder, as a line of the function's log. That ends the alarm of the halt, so that
+ * another halt notifies again (infra/cdk/monitoring/alarms.ts).
+ */
+async function endAlarmOfHalt(cluster: string, execution: string, atMs: number): Promise<void> {
+  // The task of a stopped execution can still run, and has then left another halt.
+  if (await hasEnded(execution).catch(fallBackTo(true))) return;
+  process.stdout.write(`${JSON.stringify(metricRecord({ LockHeldFor: 0 }, { cluster, member: null, atMs }))}\n`);
+}
+
+async function auditTaken(
+  who: string,
+  why: string,
+  at: string,
+  before: LockRecord | null,
+  after: LockRecord,
+): Promise<void> {
+  const what = `lock taken with token ${after.token}`;
+  await audit({ event: 'lock', at, who, what, why, before, after }, `lock-${after.token}`);
+}
+
+/** Releases the lock if this holder has it with this token. Otherwise nothing changes. */
+export const releaseLock: Handler<'releaseLock'> = async ({ execution, token }) => {
+  const before = await readLock();
+  if (before?.holder === execution && before.token === token) await freeLock(before, execution, before.purpose ?? '');
+  return { released: true };
+};
+
+/** Frees the lock if it still has this holder and token, and returns whether it did. */
+export async function freeLock(before: LockRecord, who: string, why: string): Promise<boolean> {
+  const { token } = before;
+  const after = freed(before);
+  if (!(await replaceLock(before, after))) return false;
+  const at = new Date().toISOString();
+  const what = `lock with token ${token} released`;
+  await audit({ event: 'lock', at, who, what, why, before, after }, `unlock-${token}`);
+  return true;
+}
+
+/** Returns the fault, the cause and the runbook heading for the error that a state machine caught. */
+export const explainFailure: Handler<'explainFailure'> = async ({ failure, halting, isNested, stateInput }) => {
+  const explanation = addStoringFailure(explain(failure), stateInput?.notStored);
+  // Maintenance reports the halt of a step whose lock it has freed since.
+  if (halting === undefined) return explainSilence({ ...explanation, cause: withoutLockAdvice(explanation.cause) });
+  const lock = await readInTime(readLock());
+  if (isNested) return { ...explanation, summary: summarizeFailedStep(halting, explanation, lock) };
+  const [withSilence, groups, ways] = await Promise.all([
+    explainSilence(explanation),
+    lock?.instances && readInTime(readGroups()),
+    lock?.holder === halting && !isOfMaintenance(halting) ? readWaysOut(lock, halting) : undefined,
+  ]);
+  const lost = groups ? listDeparted(lock?.instances ?? [], groups) : [];
+  return {
+    ...withSilence,
+    summary: summarizeHalt(halting, explanation, { lock, lost, ways }),
+    // The definitions, also those of earlier releases, put this after "start MACHINE with".
+    actions: 'an input that status names',
+  };
+};
