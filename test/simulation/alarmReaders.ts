@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
 import { startAndEndAlarm } from '../../infra/cli/selftest/alarm.ts';
 import { parseAlarm, readAlarms } from '../../infra/cli/shared/alarms.ts';
-import { readAlarmsOn } from '../../infra/cli/status/aws.ts';
+import { readAlarmsOn } from '../../infra/cli/status/read/readAws.ts';
 import { sourceOfLocalAws } from '../../infra/local/page/sourceOfLocalAws.ts';
 import { listAlarms } from '../cluster/support/alarms.ts';
 import { createdCluster, sdkOptions, type TestCluster } from '../cluster/support/cluster.ts';

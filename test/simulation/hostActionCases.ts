@@ -4,10 +4,10 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals';
-import { findWaysOut } from '../../infra/cli/status/halt.ts';
-import { problemsOf } from '../../infra/cli/status/problems.ts';
-import { judgeSurvival, warnOfLayout } from '../../infra/cli/status/survival.ts';
-import { statusText } from '../../infra/cli/status/text.ts';
+import { statusText } from '../../infra/cli/status/print/plainText.ts';
+import { problemsOf } from '../../infra/cli/status/problems/findProblems.ts';
+import { findWaysOut } from '../../infra/cli/status/problems/haltedOperation.ts';
+import { judgeSurvival, warnOfLayout } from '../../infra/cli/status/warnings/survivedLosses.ts';
 import { createdCluster, type TestCluster } from '../cluster/support/cluster.ts';
 import { listAwsCommands, readStatusHere, runAws } from '../cluster/support/console.ts';
 import { recovered } from '../cluster/support/executions.ts';

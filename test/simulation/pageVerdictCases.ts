@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { AutoScaling } from '@aws-sdk/client-auto-scaling';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
-import { problemsOf } from '../../infra/cli/status/problems.ts';
+import { problemsOf } from '../../infra/cli/status/problems/findProblems.ts';
 import { membersView } from '../../infra/local/page/api.ts';
 import { sourceOfLocalAws } from '../../infra/local/page/sourceOfLocalAws.ts';
 import { createdCluster, sdkOptions, type TestCluster } from '../cluster/support/cluster.ts';

@@ -1,7 +1,7 @@
 /** The tests of replacedCluster.slow.test.ts. They write a clone's markers into the zone of one simulated cluster. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { problemsOf } from '../../infra/cli/status/problems.ts';
+import { problemsOf } from '../../infra/cli/status/problems/findProblems.ts';
 import { createdCluster, type TestCluster } from '../cluster/support/cluster.ts';
 import { readStatusHere } from '../cluster/support/console.ts';
 import { recover } from '../cluster/support/executions.ts';

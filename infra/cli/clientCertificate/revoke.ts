@@ -31,8 +31,8 @@ const countOf = ({ revoked, expiredCount }: RevocationAnswer): number => revoked
 
 /** A member that does not answer is no reason to wait: it reads the list when it starts, and `status` judges it then. */
 async function requireEffect(outputs: Outputs): Promise<void> {
-  const { readStatus } = await import('../status/read.ts');
-  const { listIgnoringReasons } = await import('../status/openAccess.ts');
+  const { readStatus } = await import('../status/read/readStatus.ts');
+  const { listIgnoringReasons } = await import('../status/problems/openAccess.ts');
   const reasons = listIgnoringReasons(await readStatus(outputs, { isBrief: true }));
   if (reasons.length > 0)
     throw new Error(

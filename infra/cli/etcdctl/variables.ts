@@ -11,7 +11,7 @@ import { say } from '../shared/invocation.ts';
 import { commandLine, refusal } from '../shared/options.ts';
 import { localEndpoints, type Outputs, useForTasks, withheldIn } from '../shared/outputs.ts';
 import { shellWords } from '../shared/text.ts';
-import { readStatus } from '../status/read.ts';
+import { readStatus } from '../status/read/readStatus.ts';
 
 interface Choice {
   readonly of: ClusterLocation;

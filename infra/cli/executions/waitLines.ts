@@ -6,10 +6,10 @@ import { awaitsBackup, isBakeState, isPauseState } from '../../../workflows/stat
 import { type Outputs, output } from '../shared/outputs.ts';
 import type { Screen } from '../shared/screen.ts';
 import { clockText } from '../shared/text.ts';
-import { describeAgent } from '../status/agent.ts';
-import { groupFacts } from '../status/aws.ts';
 import type { OperationWait } from '../status/facts.ts';
-import { findOperationWait, getDrainedInstance } from '../status/operationWait.ts';
+import { describeAgent } from '../status/read/describeAgent.ts';
+import { findOperationWait, getDrainedInstance } from '../status/read/operationWait.ts';
+import { groupFacts } from '../status/read/readAws.ts';
 import { describeBakeTime } from './activity.ts';
 
 export type ShownWait = Pick<OperationWait, 'text' | 'isBlocked'>;

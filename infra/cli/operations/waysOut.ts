@@ -4,7 +4,7 @@ import { isUnlock } from '../../../tasks/advice/decide/wayOut.ts';
 import { wrapped } from '../shared/form.ts';
 import type { Outputs } from '../shared/outputs.ts';
 import type { StatusFacts } from '../status/facts.ts';
-import { canRedrive, findWaysOut } from '../status/halt.ts';
+import { canRedrive, findWaysOut } from '../status/problems/haltedOperation.ts';
 import { formatCommand, type Typed } from './advice.ts';
 
 interface Halted {
@@ -19,7 +19,7 @@ export async function readWayLines(
   typed: Typed,
   withUnlock = true,
 ): Promise<readonly string[]> {
-  const { readStatus } = await import('../status/read.ts');
+  const { readStatus } = await import('../status/read/readStatus.ts');
   // The result of the execution is more important than the advice.
   const facts = await readStatus(outputs).catch(() => null);
   if (facts?.lock?.holder !== execution || !facts.holderEnded)

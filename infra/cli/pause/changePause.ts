@@ -9,8 +9,8 @@ import { readPauses } from '../../../tasks/cluster/readPauses.ts';
 import { callerArn } from '../clientCertificate/ask.ts';
 import { refusal } from '../shared/options.ts';
 import { type Outputs, output, useForTasks } from '../shared/outputs.ts';
-import { describeAgent } from '../status/agent.ts';
-import { groupFacts } from '../status/aws.ts';
+import { describeAgent } from '../status/read/describeAgent.ts';
+import { groupFacts } from '../status/read/readAws.ts';
 import type { PauseChange } from './text.ts';
 
 interface Request extends Omit<PauseRequest, 'who'> {

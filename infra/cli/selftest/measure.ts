@@ -6,7 +6,7 @@ import {
   Route53Client,
 } from '@aws-sdk/client-route-53';
 import { readSettings } from '../../../tasks/aws/record.ts';
-import { describeAgent } from '../status/agent.ts';
+import { describeAgent } from '../status/read/describeAgent.ts';
 import { patient } from './account.ts';
 import { timeText } from './beliefs.ts';
 import { type Cluster, readMemberIds } from './cluster.ts';

@@ -16,17 +16,17 @@ import { type Invocation, jsonText, print, printing, say } from '../shared/invoc
 import { commandLine, valuesOf } from '../shared/options.ts';
 import type { Outputs } from '../shared/outputs.ts';
 import { printOutcome } from '../shared/terminal.ts';
-import { findWaysOut } from './halt.ts';
-import { withLocalRegion } from './localRegion.ts';
-import { problemsOf } from './problems.ts';
-import { homeSilentHeading, judgeRegion, type RegionStatus } from './region.ts';
-import { describeRegion } from './regionView.ts';
-import { describeService } from './service.ts';
-import { verdictOf } from './summary.ts';
-import { judgeSurvival } from './survival.ts';
-import { statusText } from './text.ts';
-import { regionOutcome, statusOutcome } from './view.ts';
-import { warningsOf } from './warnings.ts';
+import { statusText } from './print/plainText.ts';
+import { describeRegion } from './print/regionView.ts';
+import { regionOutcome, statusOutcome } from './print/terminalView.ts';
+import { problemsOf } from './problems/findProblems.ts';
+import { findWaysOut } from './problems/haltedOperation.ts';
+import { withLocalRegion } from './read/localRegion.ts';
+import { describeService } from './verdict/clientService.ts';
+import { homeSilentHeading, judgeRegion, type RegionStatus } from './verdict/regionStatus.ts';
+import { verdictOf } from './verdict/summarizeStatus.ts';
+import { warningsOf } from './warnings/findWarnings.ts';
+import { judgeSurvival } from './warnings/survivedLosses.ts';
 
 const usage = `Usage: ${commandLine('status')} [options]
 
@@ -57,11 +57,11 @@ export function parse(args: readonly string[]): Invocation {
   const show = (outputs: Outputs, isHomeSilent = false) =>
     'HomeRegion' in outputs ? showRegion(outputs, isHomeSilent, values) : status(of, outputs, values);
   if ('data' in of) return { run: () => withLocalRegion(of.data, region, show) };
-  return { run: async () => (await import('./anyRegion.ts')).withStackOfRegion(of, show) };
+  return { run: async () => (await import('./read/anyRegion.ts')).withStackOfRegion(of, show) };
 }
 
 async function showRegion(outputs: Outputs, isHomeSilent: boolean, { json, verbose }: Format): Promise<number> {
-  const ofRegion = judgeRegion(await (await import('./readRegion.ts')).readRegion(outputs));
+  const ofRegion = judgeRegion(await (await import('./read/readRegion.ts')).readRegion(outputs));
   const judged = isHomeSilent ? withSilentHome(ofRegion) : ofRegion;
   const exitCode = judged.ok ? 0 : 1;
   if (json) return print(jsonText(judged), exitCode);
@@ -74,7 +74,7 @@ function withSilentHome(judged: RegionStatus): RegionStatus {
 }
 
 async function status(of: ClusterLocation, outputs: Outputs, { json, verbose }: Format): Promise<number> {
-  const { unlikelyPrefixes = [], ...facts } = await (await import('./read.ts')).readStatus(outputs);
+  const { unlikelyPrefixes = [], ...facts } = await (await import('./read/readStatus.ts')).readStatus(outputs);
   for (const warning of unlikelyPrefixes) say(`Warning: ${warning}`);
   const typed: Typed = (...words) => commandFor(of, ...words);
   const found = problemsOf(facts);

@@ -2,7 +2,7 @@
 
 import type { Heading } from '#model/reports/headings.ts';
 import { regionOfZone } from '#model/rules/regions.ts';
-import { judgeVerdict } from '../../cli/status/verdict.ts';
+import { judgeVerdict } from '../../cli/status/verdict/verdict.ts';
 import { isOutage } from '../links/places.ts';
 import { type Link, paceBetween } from '../links/rules.ts';
 import type { ClusterHealth, MemberView, UpkeepView } from './views.ts';

@@ -2,9 +2,9 @@
 
 import { isStopped, listCurrentMembers } from '../../../tasks/cluster/decide/clusterPicture.ts';
 import type { InstanceFacts, StatusFacts } from '../../cli/status/facts.ts';
-import { isOutsideGroup, warnOfHosts } from '../../cli/status/hosts.ts';
-import { listAbsent, listLost } from '../../cli/status/lostUnderLock.ts';
-import { isOutsideStep } from '../../cli/status/operationWait.ts';
+import { isOutsideGroup, warnOfHosts } from '../../cli/status/problems/hosts.ts';
+import { listAbsent, listLost } from '../../cli/status/problems/lostUnderLock.ts';
+import { isOutsideStep } from '../../cli/status/read/operationWait.ts';
 import type { MemberView, UpkeepView } from './views.ts';
 
 type Changes = Pick<UpkeepView, 'surplus' | 'joining' | 'leaving' | 'loss'>;

@@ -28,8 +28,8 @@ import { defaultDataFolder, locationArguments } from '../../cli/shared/clusterLo
 import { useLocalAws } from '../../cli/shared/outputs.ts';
 import { shellWords } from '../../cli/shared/text.ts';
 import type { StatusFacts } from '../../cli/status/facts.ts';
-import { getDrainedInstance } from '../../cli/status/operationWait.ts';
-import { readStatus } from '../../cli/status/read.ts';
+import { getDrainedInstance } from '../../cli/status/read/operationWait.ts';
+import { readStatus } from '../../cli/status/read/readStatus.ts';
 import { obtainableVersions } from '../etcd/obtainable.ts';
 import type { AwsLinks } from '../links/index.ts';
 import { findChanges, restartsAfterDrain, withRemarks } from './hosts.ts';

@@ -5,15 +5,15 @@ import type { Description } from '../../../agent/protocol.ts';
 import { listBrokenLinks } from '../../../tasks/cluster/decide/brokenLinks.ts';
 import type { SeenInstance } from '../../../tasks/cluster/decide/clusterPicture.ts';
 import { parseBackupKeys } from '../../../tasks/recovery/decide/archivedState.ts';
-import { awaitsAdoption } from '../../cli/status/adoption.ts';
-import { problemsOfAgents } from '../../cli/status/agentProblems.ts';
 import { isUnread, type StatusFacts } from '../../cli/status/facts.ts';
-import { findWaysOut } from '../../cli/status/halt.ts';
-import { describeWithheld, listPauses } from '../../cli/status/interventions.ts';
-import { problemsOf } from '../../cli/status/problems.ts';
-import { describeService } from '../../cli/status/service.ts';
-import { signsOfChange } from '../../cli/status/verdict.ts';
-import { warningsOf } from '../../cli/status/warnings.ts';
+import { awaitsAdoption } from '../../cli/status/problems/adoption.ts';
+import { problemsOfAgents } from '../../cli/status/problems/agentProblems.ts';
+import { problemsOf } from '../../cli/status/problems/findProblems.ts';
+import { findWaysOut } from '../../cli/status/problems/haltedOperation.ts';
+import { describeService } from '../../cli/status/verdict/clientService.ts';
+import { signsOfChange } from '../../cli/status/verdict/verdict.ts';
+import { warningsOf } from '../../cli/status/warnings/findWarnings.ts';
+import { describeWithheld, listPauses } from '../../cli/status/warnings/interventions.ts';
 import type { UpkeepView } from './views.ts';
 
 /**

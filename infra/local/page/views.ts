@@ -7,8 +7,8 @@ import type { WayOut } from '../../../tasks/advice/decide/wayOut.ts';
 import type { ClusterAlarm } from '../../cli/shared/clusterAlarm.ts';
 import type { Outcome, Plan } from '../../cli/shared/form.ts';
 import type { Activity, OperationWait, Warning } from '../../cli/status/facts.ts';
-import type { Service } from '../../cli/status/service.ts';
-import type { Verdict } from '../../cli/status/verdict.ts';
+import type { Service } from '../../cli/status/verdict/clientService.ts';
+import type { Verdict } from '../../cli/status/verdict/verdict.ts';
 
 /** Status of a state; `waiting`: not entered yet, `caught`: failed, and a Catch continued the execution. */
 export type StateStatus = 'waiting' | 'running' | 'succeeded' | 'failed' | 'caught' | 'aborted';

@@ -5,11 +5,11 @@ import type { AdoptionPhase } from '#model/record/adoption.ts';
 import type { Problem } from '#model/reports/problems.ts';
 import { type Outputs, useLocalAws } from '../../cli/shared/outputs.ts';
 import type { StatusFacts } from '../../cli/status/facts.ts';
-import { operating, problemsOf } from '../../cli/status/problems.ts';
-import { readStatus } from '../../cli/status/read.ts';
-import { describeService, type Voter } from '../../cli/status/service.ts';
-import { verdictOf } from '../../cli/status/summary.ts';
-import { judgeVerdict, type Verdict } from '../../cli/status/verdict.ts';
+import { operating, problemsOf } from '../../cli/status/problems/findProblems.ts';
+import { readStatus } from '../../cli/status/read/readStatus.ts';
+import { describeService, type Voter } from '../../cli/status/verdict/clientService.ts';
+import { verdictOf } from '../../cli/status/verdict/summarizeStatus.ts';
+import { judgeVerdict, type Verdict } from '../../cli/status/verdict/verdict.ts';
 import type { LocalAws } from '../aws/localAws.ts';
 import { readLocalItem } from './bootstrap.ts';
 

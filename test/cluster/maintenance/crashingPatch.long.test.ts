@@ -2,7 +2,7 @@
 
 import { expect, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
-import { problemsOf } from '../../../infra/cli/status/problems.ts';
+import { problemsOf } from '../../../infra/cli/status/problems/findProblems.ts';
 import { read, write } from '../../../infra/local/rehearse/kv.ts';
 import { listAdvisedStarts } from '../support/advisedStarts.ts';
 import { eventually, succeeds, type TestCluster } from '../support/cluster.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { afterAll, expect, test } from '@jest/globals';
-import { problemsOf } from '../../../infra/cli/status/problems.ts';
+import { problemsOf } from '../../../infra/cli/status/problems/findProblems.ts';
 import { resolveEtcd, resolveEtcdutl } from '../../../infra/local/etcd/resolve.ts';
 import { write } from '../../../infra/local/rehearse/kv.ts';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';

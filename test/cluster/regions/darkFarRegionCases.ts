@@ -5,7 +5,7 @@
 import { AutoScalingClient, SetDesiredCapacityCommand } from '@aws-sdk/client-auto-scaling';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
-import { problemsOf } from '../../../infra/cli/status/problems.ts';
+import { problemsOf } from '../../../infra/cli/status/problems/findProblems.ts';
 import { deployCluster, prepareCluster, setRoundTrip } from '../../../infra/local/start/deploy.ts';
 import type { RegionChangeReport } from '../../../tasks/regions/tasks.ts';
 import { listAdvisedStarts } from '../support/advisedStarts.ts';

@@ -4,9 +4,9 @@
  */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
-import { findWaysOut } from '../../../infra/cli/status/halt.ts';
-import { problemsOf } from '../../../infra/cli/status/problems.ts';
-import { describeService } from '../../../infra/cli/status/service.ts';
+import { problemsOf } from '../../../infra/cli/status/problems/findProblems.ts';
+import { findWaysOut } from '../../../infra/cli/status/problems/haltedOperation.ts';
+import { describeService } from '../../../infra/cli/status/verdict/clientService.ts';
 import { createdCluster, succeeds, type TestCluster, threeTestRegions, within } from '../support/cluster.ts';
 import { readStatusHere } from '../support/console.ts';
 import { regionalServices } from '../support/darkRegion.ts';

@@ -1,6 +1,6 @@
 /** All instances are stopped for longer than their lifecycle hook, with real etcd. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
-import { problemsOf } from '../../../infra/cli/status/problems.ts';
+import { problemsOf } from '../../../infra/cli/status/problems/findProblems.ts';
 import { read, write } from '../../../infra/local/rehearse/kv.ts';
 import { newest } from '../../etcdVersions.ts';
 import { restoredKeys } from '../support/archive.ts';

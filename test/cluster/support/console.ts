@@ -2,7 +2,7 @@
 import { AutoScaling } from '@aws-sdk/client-auto-scaling';
 import { EC2 } from '@aws-sdk/client-ec2';
 import type { StatusFacts } from '../../../infra/cli/status/facts.ts';
-import { readStatus } from '../../../infra/cli/status/read.ts';
+import { readStatus } from '../../../infra/cli/status/read/readStatus.ts';
 import { clearAccountCaches } from '../../../tasks/aws/clients.ts';
 import { sdkOptions, type TestCluster } from './cluster.ts';
 import { operatorOf } from './operators.ts';

@@ -1,7 +1,7 @@
 /** What `status` says about the links of a running cluster. */
 import { expect } from '@jest/globals';
-import { problemsOf } from '../../../infra/cli/status/problems.ts';
-import { warningsOf } from '../../../infra/cli/status/warnings.ts';
+import { problemsOf } from '../../../infra/cli/status/problems/findProblems.ts';
+import { warningsOf } from '../../../infra/cli/status/warnings/findWarnings.ts';
 import { type BrokenLink, listBrokenLinks } from '../../../tasks/cluster/decide/brokenLinks.ts';
 import { type TestCluster, within } from './cluster.ts';
 import { readStatusHere } from './console.ts';

@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
 import { presentToEtcd } from '../../../agent/clients/etcd/etcdHttp.ts';
 import type { TlsIdentity } from '../../../agent/clients/http.ts';
-import { warningsOf } from '../../../infra/cli/status/warnings.ts';
+import { warningsOf } from '../../../infra/cli/status/warnings/findWarnings.ts';
 import { authorityName, deployGeneration, expectAuthorities } from '../support/authority.ts';
 import { clientIdentity } from '../support/clientIdentity.ts';
 import { createdCluster, eventually, succeeds, type TestCluster, within } from '../support/cluster.ts';

@@ -1,6 +1,6 @@
 /** Real etcd restarts without a quorum, and then answers nothing. The simulation's `lostQuorum` checks the time. */
 import { expect, test } from '@jest/globals';
-import { findWaysOut } from '../../../infra/cli/status/halt.ts';
+import { findWaysOut } from '../../../infra/cli/status/problems/haltedOperation.ts';
 import { leaveRestartedSurvivor, minuteMs, to } from '../../simulation/losses/support.ts';
 import { createCluster } from '../maintenance/maintainedCluster.ts';
 import { eventually } from '../support/cluster.ts';

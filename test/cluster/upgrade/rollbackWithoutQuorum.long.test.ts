@@ -2,7 +2,7 @@
 
 import { expect, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
-import { problemsOf } from '../../../infra/cli/status/problems.ts';
+import { problemsOf } from '../../../infra/cli/status/problems/findProblems.ts';
 import { read, write } from '../../../infra/local/rehearse/kv.ts';
 import { createCluster, expectAtRest, readVersions } from '../maintenance/maintainedCluster.ts';
 import { listAdvisedStarts } from '../support/advisedStarts.ts';

@@ -19,13 +19,13 @@ await mockFunctionsOf(
   import.meta.resolve('../../../infra/cli/operations/execute.ts'),
   import.meta.resolve('../../../infra/cli/shared/confirm.ts'),
   import.meta.resolve('../../../infra/cli/shared/outputs.ts'),
-  import.meta.resolve('../../../infra/cli/status/read.ts'),
+  import.meta.resolve('../../../infra/cli/status/read/readStatus.ts'),
   import.meta.resolve('../../../tasks/aws/record.ts'),
 );
 const { execute } = await import('../../../infra/cli/operations/execute.ts');
 const { canAsk, confirm } = await import('../../../infra/cli/shared/confirm.ts');
 const { output, withCluster } = await import('../../../infra/cli/shared/outputs.ts');
-const { readStatus } = await import('../../../infra/cli/status/read.ts');
+const { readStatus } = await import('../../../infra/cli/status/read/readStatus.ts');
 const { readLock, readSettings } = await import('../../../tasks/aws/record.ts');
 const { runCommand } = await import('./terminal.ts');
 

@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'expect';
-import { problemsOf } from '../../../infra/cli/status/problems.ts';
+import { problemsOf } from '../../../infra/cli/status/problems/findProblems.ts';
 import { awaitHealthState, stateNames } from '../../../workflows/states/stateNames.ts';
 import { listAdvisedStarts } from '../../cluster/support/advisedStarts.ts';
 import { createdCluster, succeeds, type TestCluster } from '../../cluster/support/cluster.ts';

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'expect';
 import { updateBehaviours } from '../../../infra/cdk/settings/updateBehaviours.ts';
-import { problemsOf } from '../../../infra/cli/status/problems.ts';
+import { problemsOf } from '../../../infra/cli/status/problems/findProblems.ts';
 import { createdCluster, prepareTestCluster } from '../../cluster/support/cluster.ts';
 import { readStatusHere } from '../../cluster/support/console.ts';
 import { starterOf, stop } from '../../cluster/support/executions.ts';

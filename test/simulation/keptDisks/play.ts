@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'expect';
 import { hookTimeoutMs } from '#model/rules/deadHosts.ts';
-import { problemsOf } from '../../../infra/cli/status/problems.ts';
+import { problemsOf } from '../../../infra/cli/status/problems/findProblems.ts';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';
 import { createdCluster, prepareTestCluster, succeeds } from '../../cluster/support/cluster.ts';
 import { listAwsCommands, readStatusHere, runAws } from '../../cluster/support/console.ts';

@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
-import { findWaysOut } from '../../../infra/cli/status/halt.ts';
+import { findWaysOut } from '../../../infra/cli/status/problems/haltedOperation.ts';
 import { createCluster } from '../../cluster/maintenance/maintainedCluster.ts';
 import { listAdvisedStarts } from '../../cluster/support/advisedStarts.ts';
 import { createAlarms, gated } from '../../cluster/support/alarmGate.ts';

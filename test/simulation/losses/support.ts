@@ -1,9 +1,9 @@
 /** The cluster and the faults of the tests in this folder. */
 
 import { latestPatch } from '#model/versions/minors.ts';
-import { findWaysOut } from '../../../infra/cli/status/halt.ts';
-import { problemsOf } from '../../../infra/cli/status/problems.ts';
-import { warningsOf } from '../../../infra/cli/status/warnings.ts';
+import { problemsOf } from '../../../infra/cli/status/problems/findProblems.ts';
+import { findWaysOut } from '../../../infra/cli/status/problems/haltedOperation.ts';
+import { warningsOf } from '../../../infra/cli/status/warnings/findWarnings.ts';
 import { formatWays } from '../../../tasks/advice/decide/wayOut.ts';
 import { createCluster, patching } from '../../cluster/maintenance/maintainedCluster.ts';
 import { createAlarms, gated } from '../../cluster/support/alarmGate.ts';

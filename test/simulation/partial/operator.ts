@@ -2,9 +2,9 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { findProgrammingError } from '../../../agent/host/errors.ts';
-import { findWaysOut } from '../../../infra/cli/status/halt.ts';
-import { problemsOf } from '../../../infra/cli/status/problems.ts';
-import { warningsOf } from '../../../infra/cli/status/warnings.ts';
+import { problemsOf } from '../../../infra/cli/status/problems/findProblems.ts';
+import { findWaysOut } from '../../../infra/cli/status/problems/haltedOperation.ts';
+import { warningsOf } from '../../../infra/cli/status/warnings/findWarnings.ts';
 import { formatWays } from '../../../tasks/advice/decide/wayOut.ts';
 import { type AdvisedStart, listAdvisedStarts } from '../../cluster/support/advisedStarts.ts';
 import { listAwsCommands, readStatusHere, runAws } from '../../cluster/support/console.ts';

@@ -1,7 +1,7 @@
 /** An operator who ends a halt with the inputs that `status` prints, and knows nothing else. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { problemsOf } from '../../../infra/cli/status/problems.ts';
+import { problemsOf } from '../../../infra/cli/status/problems/findProblems.ts';
 import { type AdvisedStart, listAdvisedStarts } from '../../cluster/support/advisedStarts.ts';
 import { readStatusHere } from '../../cluster/support/console.ts';
 import { clearLock, itemOf, lockOf } from '../../cluster/support/record.ts';

@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'expect';
 import { latestPatch } from '#model/versions/minors.ts';
-import { statusText } from '../../../infra/cli/status/text.ts';
+import { statusText } from '../../../infra/cli/status/print/plainText.ts';
 import { haltWithUnbalancedZones } from '../../cluster/autoScaling/unbalancedHalt.ts';
 import { listAdvisedStarts } from '../../cluster/support/advisedStarts.ts';
 import { fireAt, metricAlarm, setAlarm } from '../../cluster/support/alarmGate.ts';

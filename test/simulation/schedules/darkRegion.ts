@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { problemsOf } from '../../../infra/cli/status/problems.ts';
+import { problemsOf } from '../../../infra/cli/status/problems/findProblems.ts';
 import { listAdvisedStarts } from '../../cluster/support/advisedStarts.ts';
 import { testRegions } from '../../cluster/support/cluster.ts';
 import { readStatusHere } from '../../cluster/support/console.ts';

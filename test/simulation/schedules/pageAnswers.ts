@@ -1,6 +1,6 @@
 /** Reads the four answers of the local page while a schedule runs, and compares them with `status` and the model of etcd. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { problemsOf } from '../../../infra/cli/status/problems.ts';
+import { problemsOf } from '../../../infra/cli/status/problems/findProblems.ts';
 import { membersView } from '../../../infra/local/page/api.ts';
 import { sayWhatRuns, sayWhatToDo } from '../../../infra/local/page/browser/answers.ts';
 import { sayWhichMember } from '../../../infra/local/page/browser/changedMember.ts';

@@ -1,9 +1,9 @@
 /** What the signer, the status, the plans and the alarm report of clients during a rotation of the authority. */
 import { beforeEach, expect, jest, test } from '@jest/globals';
 import { clientRecords } from '#model/reports/metrics.ts';
-import { problemsOf } from '../../../infra/cli/status/problems.ts';
-import { statusText } from '../../../infra/cli/status/text.ts';
-import { warningsOf } from '../../../infra/cli/status/warnings.ts';
+import { statusText } from '../../../infra/cli/status/print/plainText.ts';
+import { problemsOf } from '../../../infra/cli/status/problems/findProblems.ts';
+import { warningsOf } from '../../../infra/cli/status/warnings/findWarnings.ts';
 import {
   readCertifiedClients,
   readClients,

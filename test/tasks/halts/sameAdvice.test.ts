@@ -2,9 +2,9 @@
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
 import type { Description } from '../../../agent/protocol.ts';
-import { findWaysOut } from '../../../infra/cli/status/halt.ts';
-import { readStatus } from '../../../infra/cli/status/read.ts';
-import { describeService } from '../../../infra/cli/status/service.ts';
+import { findWaysOut } from '../../../infra/cli/status/problems/haltedOperation.ts';
+import { readStatus } from '../../../infra/cli/status/read/readStatus.ts';
+import { describeService } from '../../../infra/cli/status/verdict/clientService.ts';
 import type { WayOut } from '../../../tasks/advice/decide/wayOut.ts';
 import { listWaysOut } from '../../../tasks/halts/decide/chooseWays.ts';
 import { readHaltFacts } from '../../../tasks/halts/haltFacts.ts';

@@ -1,7 +1,7 @@
 /** Whether the operator has to act: the ways out, and the problems and alarms, each with a title that unfolds. */
 
 import type { ComponentChildren } from 'preact';
-import { titleOfProblem, titleOfWarning } from '../../../cli/status/titles.ts';
+import { titleOfProblem, titleOfWarning } from '../../../cli/status/verdict/titles.ts';
 import { clientsCutOff } from '../health.ts';
 import type { ExecutionSummary, MembersView, StateStatus } from '../views.ts';
 import { sayWhatToDo } from './answers.ts';

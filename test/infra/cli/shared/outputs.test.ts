@@ -2,7 +2,7 @@
 import { beforeEach, expect, jest, test } from '@jest/globals';
 import { type Outputs, output, withCluster } from '../../../../infra/cli/shared/outputs.ts';
 import { clusterStacks } from '../../../../infra/cli/shared/stack.ts';
-import { lastExecutions } from '../../../../infra/cli/status/aws.ts';
+import { lastExecutions } from '../../../../infra/cli/status/read/readAws.ts';
 import { answer, awsError, home, useScriptedAws } from '../../../tasks/scriptedAws.ts';
 
 useScriptedAws();

@@ -7,10 +7,10 @@ import { agent, healthy, instance } from './healthy.ts';
 
 await mockFunctionsOf(
   import.meta.resolve('../../../../infra/cli/shared/outputs.ts'),
-  import.meta.resolve('../../../../infra/cli/status/read.ts'),
+  import.meta.resolve('../../../../infra/cli/status/read/readStatus.ts'),
 );
 const { withCluster } = await import('../../../../infra/cli/shared/outputs.ts');
-const { readStatus } = await import('../../../../infra/cli/status/read.ts');
+const { readStatus } = await import('../../../../infra/cli/status/read/readStatus.ts');
 const { runCommand } = await import('../terminal.ts');
 
 function runStatus(facts: Partial<StatusFacts>, where: 'pipe' | 'terminal', place = '--data folder'): Promise<Printed> {

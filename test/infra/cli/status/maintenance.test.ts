@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { maintenanceLines } from '../../../../infra/cli/status/text.ts';
+import { maintenanceLines } from '../../../../infra/cli/status/print/plainText.ts';
 import { partly } from '../../../partly.ts';
 
 test('the status says that an operator has stopped Maintenance, and how it continues', () => {

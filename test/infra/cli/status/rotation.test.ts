@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { userDataRevision } from '../../../../infra/cdk/members/revisions.ts';
-import { problemsOf } from '../../../../infra/cli/status/problems.ts';
-import { statusText } from '../../../../infra/cli/status/text.ts';
+import { statusText } from '../../../../infra/cli/status/print/plainText.ts';
+import { problemsOf } from '../../../../infra/cli/status/problems/findProblems.ts';
 import { agent, healthy, instance } from './healthy.ts';
 
 function statusWith(...revisions: (number | undefined)[]): string {

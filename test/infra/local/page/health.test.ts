@@ -2,8 +2,8 @@
 import { expect, test } from '@jest/globals';
 import type { Description } from '../../../../agent/protocol.ts';
 import type { GroupFacts, StatusFacts } from '../../../../infra/cli/status/facts.ts';
-import { problemsOf } from '../../../../infra/cli/status/problems.ts';
-import { verdictOf } from '../../../../infra/cli/status/summary.ts';
+import { problemsOf } from '../../../../infra/cli/status/problems/findProblems.ts';
+import { verdictOf } from '../../../../infra/cli/status/verdict/summarizeStatus.ts';
 import { sayWhatToDo } from '../../../../infra/local/page/browser/answers.ts';
 import { sayWhichMember } from '../../../../infra/local/page/browser/changedMember.ts';
 import { clusterHealth, withClientCuts } from '../../../../infra/local/page/health.ts';

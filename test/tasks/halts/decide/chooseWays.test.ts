@@ -4,7 +4,7 @@ import { expect, test } from '@jest/globals';
 import type { LockRecord, RegionChangeRecord, UpgradeRecord } from '#model/record/record.ts';
 import { formatCommand } from '../../../../infra/cli/operations/advice.ts';
 import { requestOf } from '../../../../infra/cli/operations/request.ts';
-import { describeHalt } from '../../../../infra/cli/status/halt.ts';
+import { describeHalt } from '../../../../infra/cli/status/problems/haltedOperation.ts';
 import { summarizeHalt } from '../../../../tasks/advice/decide/haltSummary.ts';
 import { formatWays, type HaltFacts } from '../../../../tasks/advice/decide/wayOut.ts';
 import { type MemberSurvey, toReports } from '../../../../tasks/cluster/decide/clusterFacts.ts';

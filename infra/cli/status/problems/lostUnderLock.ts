@@ -1,0 +1,62 @@
+/** Says what happens to a member that was lost while an operation holds the lock. Pure. */
+
+import { regionOfZone } from '#model/rules/regions.ts';
+import { replacesLostMembers } from '../../../../tasks/advice/decide/haltSummary.ts';
+import { describeLost, mayPlanAgain } from '../../../../tasks/cluster/decide/fullStrength.ts';
+import { isSuccessorState } from '../../../../workflows/states/stateNames.ts';
+import type { StatusFacts, Warning } from '../facts.ts';
+
+type LossFacts = Pick<StatusFacts, 'lock' | 'group' | 'silent'>;
+
+/** Returns the instances that the operation or the members count on, and that their groups no longer keep. */
+export function listLost(facts: LossFacts): readonly string[] {
+  const { lock, group } = facts;
+  const agents = group.instances.flatMap(({ agent }) => agent ?? []);
+  const foreign = agents.flatMap(({ foreignMembers = [] }) => foreignMembers.map(({ name }) => name));
+  const listed = agents.flatMap(({ member }) => member?.members.map(({ name }) => name) ?? []);
+  const expected = new Set(lock?.instances ?? listed.filter((name) => name !== '' && !foreign.includes(name)));
+  return listAbsent([...expected], facts);
+}
+
+/** Returns those of the instances that the group or EC2 terminates, or that the group is known to have no longer. */
+export function listAbsent(instanceIds: readonly string[], { group, silent }: LossFacts): readonly string[] {
+  const isAnyRegionUnread = silent.some(({ region }) =>
+    group.instances.every(({ zone }) => regionOfZone(zone) !== region),
+  );
+  return instanceIds.filter((id) => {
+    const found = group.instances.find(({ instanceId }) => instanceId === id);
+    if (found === undefined) return !isAnyRegionUnread;
+    return /^Terminat/.test(found.lifecycleState) || found.state === 'shutting-down' || found.state === 'terminated';
+  });
+}
+
+/** Describes a halt whose lock keeps a successor waiting; null if there is none that waits. */
+export function describeLossUnderClosedLock(facts: LossFacts): string | null {
+  const { lock, group } = facts;
+  if (lock === null || replacesLostMembers(lock)) return null;
+  const lost = listLost(facts);
+  // The measuring instance of a region change waits too, without any loss.
+  const isWaiting =
+    lock.purpose === 'RollingUpgrade' && group.instances.some(({ agent }) => agent?.phase === 'joining');
+  if (lost.length === 0 && !isWaiting) return null;
+  return lost.length > 0 ? describeLost(lost) : 'An instance waits to join';
+}
+
+/** Returns a warning while a running operation has lost an instance, or waits for a silent one. */
+export function warnOfLoss(facts: StatusFacts): readonly Warning[] {
+  const { lock, holderEnded, group, activity } = facts;
+  if (lock?.instances === undefined || holderEnded || group.instances.length === 0) return [];
+  const lost = listLost(facts);
+  if (lost.length === 0 && !isSuccessorState(activity?.state ?? '')) return [];
+  const page = 'docs/runbook.md#instance-lost';
+  const what = `${lost.length > 0 ? describeLost(lost) : 'a member has been silent or missing'} during ${lock.purpose}`;
+  if (!replacesLostMembers(lock))
+    return [
+      {
+        text: `${what}, in which no instance can join. Stop the execution. Start ${lock.purpose} with {"action": "abandon"}, wait until the new member has joined, and begin again`,
+        page,
+      },
+    ];
+  const text = `${what}, which waits for full strength and then plans again. To end that wait, stop the execution ${lock.holder}`;
+  return mayPlanAgain(lock) ? [{ text, page }] : [];
+}

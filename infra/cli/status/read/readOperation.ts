@@ -1,0 +1,25 @@
+/** What the holder of the lock is doing and waits for, or why it has halted. */
+
+import { SFNClient } from '@aws-sdk/client-sfn';
+import { readEnd } from '../../../../tasks/aws/executions.ts';
+import { readHaltedOperation } from '../../../../tasks/halts/haltedOperation.ts';
+import { readActivity } from '../../executions/activity.ts';
+import { splitCause } from '../../operations/failure.ts';
+import type { InstanceFacts, StatusFacts } from '../facts.ts';
+import { findOperationWait } from './operationWait.ts';
+
+/** A failed read only leaves its fact out: an operator's policy can be older than this permission. */
+export async function readOperation(
+  { lock, holderEnded }: Pick<StatusFacts, 'lock' | 'holderEnded'>,
+  instances: readonly InstanceFacts[],
+  drained: string | undefined,
+): Promise<Pick<StatusFacts, 'activity' | 'wait' | 'haltCause' | 'halted'>> {
+  if (lock?.holder === undefined) return {};
+  if (holderEnded) {
+    const [ended, halted] = await Promise.all([readEnd(lock.holder).catch(() => null), readHaltedOperation(lock)]);
+    return { halted, ...(ended?.cause && { haltCause: splitCause(ended.status ?? '', ended.cause).text }) };
+  }
+  const activity = await readActivity(new SFNClient({ maxAttempts: 1 }), lock.holder, lock.bake).catch(() => null);
+  const wait = findOperationWait({ lock, instances, drained });
+  return { ...(activity && { activity }), ...(wait && { wait }) };
+}

@@ -1,0 +1,23 @@
+/** The verdict for the facts of the status. Pure. */
+
+import type { Problem } from '#model/reports/problems.ts';
+import type { StatusFacts, Warning } from '../facts.ts';
+import { awaitsAdoption } from '../problems/adoption.ts';
+import { operating } from '../problems/findProblems.ts';
+import { warningsOf } from '../warnings/findWarnings.ts';
+import { describeService } from './clientService.ts';
+import { judgeVerdict, type Verdict } from './verdict.ts';
+
+export function verdictOf(
+  facts: StatusFacts,
+  problems: readonly Problem[],
+  warnings: readonly Warning[] = warningsOf(facts),
+): Verdict {
+  return judgeVerdict({
+    ...describeService(facts),
+    problems,
+    warnings,
+    operation: operating(facts) ? facts.lock?.purpose : undefined,
+    awaitsAdoption: awaitsAdoption(facts),
+  });
+}

@@ -1,0 +1,91 @@
+/** Sums up the status in one line, for the terminal and the page. Pure. */
+
+import type { Heading } from '#model/reports/headings.ts';
+import type { Problem } from '#model/reports/problems.ts';
+import { countText } from '../../shared/text.ts';
+import { titleOfProblem } from './titles.ts';
+
+export interface Verdict {
+  /** `healthy` exactly if clients are served and there is no problem. */
+  readonly level: 'healthy' | 'changing' | 'starting' | 'degraded' | 'down' | 'unknown';
+  /** The level for a reader, such as `Degraded`. */
+  readonly word: string;
+  /** Continues the word and a colon. Its first clause says whether clients are served. */
+  readonly text: string;
+}
+
+export interface VerdictFacts {
+  /** Null: unknown. */
+  readonly serves: boolean | null;
+  readonly voters: readonly { readonly state: string }[];
+  /** The most urgent first. */
+  readonly problems: readonly Problem[];
+  readonly warnings?: readonly unknown[];
+  /** The purpose of the lock, while its holder runs. */
+  readonly operation?: string | undefined;
+  /** Whether the instances wait for their first adoption. */
+  readonly awaitsAdoption?: boolean;
+}
+
+const words: Readonly<Record<Verdict['level'], string>> = {
+  healthy: 'Healthy',
+  changing: 'Changing',
+  starting: 'Not ready',
+  degraded: 'Degraded',
+  down: 'Down',
+  unknown: 'Unknown',
+};
+
+/** What the status also reports while an operation restarts, adds or removes a member. */
+export const signsOfChange: readonly Heading[] = [
+  'adoption-pending',
+  'instance-not-reachable',
+  'instances-missing',
+  'member-leaving',
+  'member-missing',
+  'member-not-healthy',
+  'member-waiting-to-join',
+  'quorum-at-risk',
+  'surplus-members',
+];
+
+export function judgeVerdict(facts: VerdictFacts): Verdict {
+  const level = judgeLevel(facts);
+  const running = facts.operation === undefined ? [] : [`${facts.operation} is running`];
+  const sentences = [describeServing(facts), ...running, describeFindings(facts)];
+  return { level, word: words[level], text: `${sentences.join('. ')}.` };
+}
+
+function judgeLevel(facts: VerdictFacts): Verdict['level'] {
+  const { serves, problems, awaitsAdoption } = facts;
+  if (awaitsAdoption || problems.some(({ heading }) => heading === 'bootstrap-failed')) return 'starting';
+  if (serves === null) return 'unknown';
+  if (!serves) return 'down';
+  if (problems.length === 0) return 'healthy';
+  return isPlannedChange(facts) ? 'changing' : 'degraded';
+}
+
+/** A drill causes a real failure, and a recovery follows one. A member that restarts leaves the cluster weaker too. */
+function isPlannedChange({ operation, voters, problems }: VerdictFacts): boolean {
+  if (operation === undefined || ['Drill', 'RecoverCluster'].includes(operation)) return false;
+  return (
+    voters.every(({ state }) => state === 'up') && problems.every(({ heading }) => signsOfChange.includes(heading))
+  );
+}
+
+function describeServing({ serves, voters, awaitsAdoption }: VerdictFacts): string {
+  if (awaitsAdoption) return 'clients are not served by the new instances yet';
+  const serving =
+    serves === null ? 'it is not known whether clients are served' : `clients are ${serves ? '' : 'not '}served`;
+  if (voters.length === 0) return serving;
+  const count = (state: string): number => voters.filter((voter) => voter.state === state).length;
+  const unknown = count('unknown') === 0 ? '' : `, ${count('unknown')} unknown`;
+  return `${serving}, ${count('up')} of ${countText(voters.length, 'voter')} up${unknown}`;
+}
+
+function describeFindings({ problems, warnings = [] }: VerdictFacts): string {
+  const [first, ...others] = problems;
+  const more = others.length === 0 ? '' : `, and ${countText(others.length, 'more problem')}`;
+  if (first !== undefined) return `${titleOfProblem(first)}${more}`;
+  return warnings.length === 0 ? 'No problems' : `No problems, ${countText(warnings.length, 'warning')}`;
+}

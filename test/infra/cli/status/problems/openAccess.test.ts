@@ -1,0 +1,71 @@
+import { expect, test } from '@jest/globals';
+import type { Description } from '../../../../../agent/protocol.ts';
+import type { TakenBackFacts } from '../../../../../infra/cli/status/facts.ts';
+import { problemsOf } from '../../../../../infra/cli/status/problems/findProblems.ts';
+import { listIgnoringReasons } from '../../../../../infra/cli/status/problems/openAccess.ts';
+import { agent, healthy, instance } from '../healthy.ts';
+
+const current = { withdrawals: 2, revocations: 1 };
+const settled = {
+  ...current,
+  exceedsSettings: false,
+  revokedCount: 1,
+  hasSeparateHttpPort: false,
+  deployedAgent: 'abc',
+};
+const startedAfter = (takenBack?: typeof current) => ({
+  tls: { endsAt: '2100', names: [], ...(takenBack && { takenBack }) },
+});
+const running = (version: string) => ({ etcd: { ...agent(1).etcd, version } });
+
+/** @param ofThird how the third member differs */
+function factsOf(
+  takenBack: Partial<TakenBackFacts>,
+  ofThird: Partial<Description> = {},
+  ofAll: Partial<Description> = {},
+) {
+  const usual = { transport: 'tls', ...startedAfter(current), ...running('3.6.17'), ...ofAll } as const;
+  const instances = [1, 2, 3].map((n) => instance(n, { agent: agent(n, { ...usual, ...(n === 3 && ofThird) }) }));
+  const access = { auth: true, users: [] };
+  return { ...healthy, access, takenBack: { ...settled, ...takenBack }, group: { ...healthy.group, instances } };
+}
+
+const textsOf = (...given: Parameters<typeof factsOf>) => problemsOf(factsOf(...given)).map(({ text }) => text);
+
+test('nothing is open once all members have restarted', () => expect(textsOf({})).toEqual([]));
+
+test.each([
+  [{ ...current, withdrawals: 1 }, [/watches.*: i-00000003$/]],
+  [{ ...current, revocations: 0 }, [/revoked.*: i-00000003$/]],
+  [undefined, [/watches/, /revoked/]],
+])('a member that started after %j still serves what was taken back', (takenBack, patterns) => {
+  expect(textsOf({}, startedAfter(takenBack))).toEqual(patterns.map((pattern) => expect.stringMatching(pattern)));
+});
+
+test('a deployment that the agents have not applied is open, unless they stay agents of 1.4', () => {
+  const facts = { withdrawals: 0, revocations: 0, exceedsSettings: true };
+  const ofOneFour = (agentVersion: string) => textsOf(facts, {}, { ...startedAfter(), agentVersion });
+  expect([textsOf(facts), ofOneFour('1.4.0+old'), ofOneFour('1.4.0+abc')].map(({ length }) => length)).toEqual([
+    1, 1, 0,
+  ]);
+});
+
+test('after a rollback to the agents of 1.4, an earlier withdrawal is not open for ever', () => {
+  expect(textsOf({ revocations: 0 }, {}, { ...startedAfter(), agentVersion: '1.4.0+abc' })).toEqual([]);
+});
+
+test.each<[Partial<Description>, boolean, boolean]>([
+  [running('3.2.32'), false, true],
+  [running('3.3.27'), false, false],
+  [running('3.4.44'), true, true],
+  [running('3.5.31'), true, true],
+  [running('3.5.32'), true, false],
+  [running('3.6.12'), true, true],
+  [running('3.6.13'), true, false],
+  [running('3.7.0'), true, false],
+  [{ transport: 'both' }, false, true],
+  [{ admitsOldPeers: true }, false, true],
+])('members with %j and a separate HTTP port (%s) ignore a revocation: %s', (member, hasSeparateHttpPort, ignores) => {
+  expect(listIgnoringReasons(factsOf({ hasSeparateHttpPort }, {}, member))).toHaveLength(Number(ignores));
+  expect(textsOf({ hasSeparateHttpPort }, {}, member)).toHaveLength(Number(ignores));
+});
