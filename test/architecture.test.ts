@@ -99,7 +99,7 @@ const infraRooms = [
   /^infra\/cdk\/names\./,
   /^infra\/package\/(install|packaged|requireLinux|smallFile)\./,
 ];
-/** The same for `agent/duties/`. Its own files are the top, and `ground` has what all subjects use. */
+/** The same for `agent/duties/`. Its own files are the top, and `runtime` has what all subjects use. */
 const dutyRooms = [
   /^agent\/duties\/\w+\.ts$/,
   ...[
@@ -117,7 +117,7 @@ const dutyRooms = [
     'users',
     'certificates',
     'dns',
-    'ground',
+    'runtime',
   ].map((subject) => within(`agent/duties/${subject}/`)),
 ];
 /** Allowed sources of type-only imports: decisions use the types of the tasks. */

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Fault } from '#model/reports/faults.ts';
 import { type AgentPhase, phaseText } from '#model/reports/phase.ts';
 import { corruptText } from '#model/rules/restoredCluster.ts';
-import { judge, type Observation } from '../duties/ground/view/observe.ts';
+import { judge, type Observation } from '../duties/runtime/view/observe.ts';
 import type { Log } from '../host/log.ts';
 import type { Commands, HealthyMember } from '../protocol.ts';
 import { createWaitLog } from './waitLog.ts';

@@ -1,7 +1,7 @@
 /** Waits for membership changes of other instances. Polls this member's own list, which costs etcd no consensus. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Fault } from '#model/reports/faults.ts';
-import { judge } from '../duties/ground/view/observe.ts';
+import { judge } from '../duties/runtime/view/observe.ts';
 import type { Commands, NewMember } from '../protocol.ts';
 import type { AwaitHealthyContext } from './awaitHealthy.ts';
 import { poll } from './poll.ts';

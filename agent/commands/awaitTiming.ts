@@ -2,8 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { sameTiming } from '#model/process/timing.ts';
 import { Fault } from '#model/reports/faults.ts';
-import type { Tuning } from '../duties/ground/services/tuning.ts';
-import { judge } from '../duties/ground/view/observe.ts';
+import type { Tuning } from '../duties/runtime/services/tuning.ts';
+import { judge } from '../duties/runtime/view/observe.ts';
 import type { Commands, TimedMember } from '../protocol.ts';
 import type { AwaitHealthyContext } from './awaitHealthy.ts';
 import type { CommandContext } from './commandContext.ts';

@@ -16,7 +16,7 @@ import {
   uploadCopy,
 } from '../duties/archive/makeBackup.ts';
 import { compareData } from '../duties/comparison/compareData.ts';
-import type { ClusterState } from '../duties/ground/view/clusterView.ts';
+import type { ClusterState } from '../duties/runtime/view/clusterView.ts';
 import { describeError, fallBackTo } from '../host/errors.ts';
 import type { BackedUp, Commands } from '../protocol.ts';
 import type { CommandContext } from './commandContext.ts';

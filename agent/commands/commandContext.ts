@@ -5,9 +5,9 @@ import { holdsLock } from '#model/rules/lockRules.ts';
 import type { ClusterRecord } from '../clients/aws/record.ts';
 import type { EtcdMembership, EtcdMembershipOptions } from '../clients/etcd/etcdMembership.ts';
 import type { Draining } from '../duties/dns/drain.ts';
-import type { AgentContext } from '../duties/ground/context.ts';
-import type { Disk } from '../duties/ground/disk.ts';
-import type { Transport } from '../duties/ground/services/transport.ts';
+import type { AgentContext } from '../duties/runtime/context.ts';
+import type { Disk } from '../duties/runtime/disk.ts';
+import type { Transport } from '../duties/runtime/services/transport.ts';
 import type { Download } from '../host/bucket.ts';
 import type { Description } from '../protocol.ts';
 

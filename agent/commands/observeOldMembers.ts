@@ -6,8 +6,8 @@ import { type ClientCounts, countRequestsBetween, parseClientCounts } from '#mod
 import { selectSide } from '#model/rules/adoptionSteps.ts';
 import { type KnownMember, nameMember } from '#model/rules/knownMembers.ts';
 import { readMetricsPage } from '../clients/etcd/etcdMetrics.ts';
-import type { ClusterState } from '../duties/ground/view/clusterView.ts';
-import { findPeer } from '../duties/ground/view/peers.ts';
+import type { ClusterState } from '../duties/runtime/view/clusterView.ts';
+import { findPeer } from '../duties/runtime/view/peers.ts';
 import type { Commands, InUse } from '../protocol.ts';
 import { type AdoptionContext, retryWithState } from './adoptionContext.ts';
 

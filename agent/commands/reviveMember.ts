@@ -8,7 +8,7 @@ import { Fault } from '#model/reports/faults.ts';
 import { stepTimeoutMs } from '#model/rules/deadlines.ts';
 import { whyNoWayBack } from '#model/versions/hops.ts';
 import { dataSize } from '#storage/dataDir.ts';
-import { judge } from '../duties/ground/view/observe.ts';
+import { judge } from '../duties/runtime/view/observe.ts';
 import type { Commands } from '../protocol.ts';
 import type { CommandContext } from './commandContext.ts';
 import { installRelease } from './installRelease.ts';

@@ -13,7 +13,7 @@ import { connectToRunningEtcd } from '../clients/etcd/currentClient.ts';
 import type { ListedMember } from '../clients/etcd/etcdAnswers.ts';
 import type { EtcdClient } from '../clients/etcd/etcdClient.ts';
 import { etcdQuotaBytes } from '../clients/etcd/etcdMetrics.ts';
-import { readFreeSpace } from '../duties/ground/view/freeSpace.ts';
+import { readFreeSpace } from '../duties/runtime/view/freeSpace.ts';
 import { fallBackTo } from '../host/errors.ts';
 import type { CommandContext } from './commandContext.ts';
 

@@ -5,8 +5,8 @@ import { type MemberSpec, toStart, withStart } from '#model/process/arguments.ts
 import type { Start } from '#model/record/start.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { describeMissingHttp2 } from '#model/rules/health.ts';
-import type { ClusterView } from '../duties/ground/view/clusterView.ts';
-import { judge, type Observation } from '../duties/ground/view/observe.ts';
+import type { ClusterView } from '../duties/runtime/view/clusterView.ts';
+import { judge, type Observation } from '../duties/runtime/view/observe.ts';
 import type { RestartProgress } from '../duties/stopping/restartMember.ts';
 import { describeError } from '../host/errors.ts';
 import { stepRemedy } from '../protocol.ts';

@@ -8,8 +8,8 @@ import { getPeerUrl, type MemberSpec, toStart } from '#model/process/arguments.t
 import { whyOlderCannotStart } from '#model/versions/upgradeStep.ts';
 import { isOlderMinor } from '#model/versions/versions.ts';
 import { changeTimeoutMs } from '../clients/etcd/etcdMembership.ts';
-import { type ClusterState, isAlone } from '../duties/ground/view/clusterView.ts';
-import { choosePeerForChanges } from '../duties/ground/view/peers.ts';
+import { type ClusterState, isAlone } from '../duties/runtime/view/clusterView.ts';
+import { choosePeerForChanges } from '../duties/runtime/view/peers.ts';
 import { describeError } from '../host/errors.ts';
 import { buildEtcdCommand } from '../host/etcdProcess.ts';
 import type { CommandContext } from './commandContext.ts';

@@ -5,13 +5,13 @@ import { describeError } from '../host/errors.ts';
 import type { Description, HousekeepingRound } from '../protocol.ts';
 import { reconcileDns } from './dns/clusterDns.ts';
 import { type Draining, drainMember } from './dns/drain.ts';
-import type { AgentContext } from './ground/context.ts';
-import type { ClusterState } from './ground/view/clusterView.ts';
-import type { Observation } from './ground/view/observe.ts';
-import { readPauseReason } from './ground/view/operationLock.ts';
 import { createAdoptionWatch } from './membership/adoption.ts';
 import { createHousekeeping, type HousekeepingOutcome } from './membership/housekeeping.ts';
 import { resumeLeftovers } from './membership/rotationLeftovers.ts';
+import type { AgentContext } from './runtime/context.ts';
+import type { ClusterState } from './runtime/view/clusterView.ts';
+import type { Observation } from './runtime/view/observe.ts';
+import { readPauseReason } from './runtime/view/operationLock.ts';
 import { createDatabaseSpace } from './space/databaseSpace.ts';
 
 /** The results of the last round. They are null or empty if this member does not lead. */

@@ -19,8 +19,8 @@
 import type { AgentPhase } from '#model/reports/phase.ts';
 import type { PhaseReport } from '../protocol.ts';
 import type { StartGuard } from './boot/startGuard.ts';
-import type { AgentBasics } from './ground/basics.ts';
-import type { Supervisor } from './ground/supervise.ts';
+import type { AgentBasics } from './runtime/basics.ts';
+import type { Supervisor } from './runtime/supervise.ts';
 
 export interface Phases {
   readonly enter: AgentBasics['enter'];

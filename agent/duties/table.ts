@@ -1,5 +1,5 @@
 /**
- * All that an agent does by itself, one row for each duty. ground/runner.ts explains the columns, and
+ * All that an agent does by itself, one row for each duty. runtime/runner.ts explains the columns, and
  * model/rules/lockRules.ts says which duties pause while an operation holds the lock.
  */
 import { answersReads } from '#model/rules/health.ts';
@@ -14,12 +14,6 @@ import { withDataComparison } from './comparison/compareData.ts';
 import { createHashAnswering } from './comparison/fileHash/answerRequests.ts';
 import { createDataWatch } from './comparison/watchData.ts';
 import { createDraining } from './dns/drain.ts';
-import type { AgentContext } from './ground/context.ts';
-import { noteProgressEveryMs } from './ground/progress.ts';
-import { type Duty, keepRunning, reportingWait } from './ground/runner.ts';
-import type { Observation } from './ground/view/observe.ts';
-import { freshMs } from './ground/view/shareObservations.ts';
-import { createWakeUp } from './ground/wakeUp.ts';
 import { createCutOffWatch } from './health/cutOffWatch.ts';
 import { createDiskWatch } from './health/diskWatch.ts';
 import { createMemberHealth } from './health/memberHealth.ts';
@@ -36,6 +30,12 @@ import { createReplacement } from './membership/replaceOwn.ts';
 import { createVolumeSpace } from './membership/volumeSpace.ts';
 import { createMetrics, keepPublishing } from './metrics/metrics.ts';
 import { keepReleaseInstalled } from './releases/ownRelease.ts';
+import type { AgentContext } from './runtime/context.ts';
+import { noteProgressEveryMs } from './runtime/progress.ts';
+import { type Duty, keepRunning, reportingWait } from './runtime/runner.ts';
+import type { Observation } from './runtime/view/observe.ts';
+import { freshMs } from './runtime/view/shareObservations.ts';
+import { createWakeUp } from './runtime/wakeUp.ts';
 import { restartForSettings } from './settings/restartForSettings.ts';
 import { createOwnDefragmentation } from './space/defragmentOwn.ts';
 import { createHistoryWatch } from './space/history.ts';

@@ -24,7 +24,7 @@ export interface Copies {
   kept(): { readonly path: string; readonly bytes: number } | null;
 }
 
-/** The time and the reason (duties/ground/disk.ts). Other files in the folder belong to the operator. */
+/** The time and the reason (duties/runtime/disk.ts). Other files in the folder belong to the operator. */
 const copyName = /^\d{4}-\d\d-\d\dT\d{6}\.\d{3}Z-[a-z]+$/i;
 
 export function createCopies({

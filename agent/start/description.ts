@@ -1,7 +1,7 @@
 /** Collects what the agent says about itself: to the status endpoint, to the command `describe`, and to its duties. */
 import { answersReads } from '#model/rules/health.ts';
-import { mayHoldMember } from '../duties/ground/disk.ts';
-import { judge, type Observation } from '../duties/ground/view/observe.ts';
+import { mayHoldMember } from '../duties/runtime/disk.ts';
+import { judge, type Observation } from '../duties/runtime/view/observe.ts';
 import type { DutyState } from '../duties/table.ts';
 import { readJson } from '../host/files.ts';
 import type { Description, PhaseReport } from '../protocol.ts';

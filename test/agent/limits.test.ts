@@ -4,8 +4,8 @@ import { confirmations } from '#model/data/memberData.ts';
 import { newMemberDeadlineMs } from '#model/rules/housekeeping.ts';
 import { settleMs } from '#model/rules/knownMembers.ts';
 import { failuresThatProve } from '#model/rules/replacement.ts';
-import { turnMs } from '../../agent/duties/ground/membershipTurns.ts';
-import { confirmMs } from '../../agent/duties/ground/view/confirmations.ts';
+import { turnMs } from '../../agent/duties/runtime/membershipTurns.ts';
+import { confirmMs } from '../../agent/duties/runtime/view/confirmations.ts';
 
 test.each([
   ['a claim that an instance is gone has to hold for 5 s', confirmMs, 5_000],

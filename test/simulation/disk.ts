@@ -2,8 +2,8 @@
 
 import type { RaftProgress } from '#model/data/progress.ts';
 import type { MemberSpec } from '#model/process/arguments.ts';
-import type { Disk } from '../../agent/duties/ground/disk.ts';
-import type { MemberNotes } from '../../agent/duties/ground/memberNotes.ts';
+import type { Disk } from '../../agent/duties/runtime/disk.ts';
+import type { MemberNotes } from '../../agent/duties/runtime/memberNotes.ts';
 import type { Registration, Replaced } from '../../agent/host/markers.ts';
 import type { EtcdNode } from './etcdNode.ts';
 import type { World } from './world.ts';

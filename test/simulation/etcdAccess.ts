@@ -1,8 +1,8 @@
 /** The members as one agent reaches them over the network. */
 
 import { EtcdRefusal } from '../../agent/clients/etcd/etcdMembership.ts';
-import type { EtcdAccess } from '../../agent/duties/ground/view/etcdAccess.ts';
-import type { Peer } from '../../agent/duties/ground/view/peers.ts';
+import type { EtcdAccess } from '../../agent/duties/runtime/view/etcdAccess.ts';
+import type { Peer } from '../../agent/duties/runtime/view/peers.ts';
 import { later, raise } from './calls.ts';
 import type { Proposal } from './etcdModel.ts';
 import { answersClients, type EtcdNode, runs } from './etcdNode.ts';

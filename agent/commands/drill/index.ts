@@ -1,6 +1,6 @@
 /** The commands of a drill. The leader's agent causes the failure, and a follower's agent measures the repair. */
 import { Fault } from '#model/reports/faults.ts';
-import type { AgentBasics } from '../../duties/ground/basics.ts';
+import type { AgentBasics } from '../../duties/runtime/basics.ts';
 import { signalEtcd } from '../../host/etcdSignals.ts';
 import type { AgentEnvironment } from '../../host/layout.ts';
 import { markersOnRoot } from '../../host/markers.ts';

@@ -2,8 +2,8 @@
 import { Fault } from '#model/reports/faults.ts';
 import { holdsLock, isLapsedDrill } from '#model/rules/lockRules.ts';
 import { whyNotStop } from '#model/rules/stopping.ts';
-import type { ClusterState } from '../../duties/ground/view/clusterView.ts';
-import { findPeer } from '../../duties/ground/view/peers.ts';
+import type { ClusterState } from '../../duties/runtime/view/clusterView.ts';
+import { findPeer } from '../../duties/runtime/view/peers.ts';
 import { toStopFacts } from '../../duties/stopping/stopFacts.ts';
 import type { CommandContext } from '../commandContext.ts';
 import { poll } from '../poll.ts';

@@ -12,7 +12,7 @@ import type { Aws } from '../../clients/aws/aws.ts';
 import { createHostedZone } from '../../clients/aws/hostedZone.ts';
 import { createEtcdClient, readEtcdVersion } from '../../clients/etcd/etcdClient.ts';
 import { writeNothing } from '../../clients/etcd/etcdProbeWrite.ts';
-import { findPeer } from '../../duties/ground/view/peers.ts';
+import { findPeer } from '../../duties/runtime/view/peers.ts';
 import { describeError, fallBackTo } from '../../host/errors.ts';
 import type { Commands, WatchedDrill } from '../../protocol.ts';
 import type { CommandContext } from '../commandContext.ts';

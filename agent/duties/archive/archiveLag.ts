@@ -14,7 +14,7 @@ import { healthKeys } from '../../clients/etcd/etcdClient.ts';
 import { fallBackTo, logIfProgrammingError } from '../../host/errors.ts';
 import { keptNote } from '../../host/keptNote.ts';
 import { markersOnRoot } from '../../host/markers.ts';
-import type { AgentContext } from '../ground/context.ts';
+import type { AgentContext } from '../runtime/context.ts';
 import type { Archiver } from './archiver.ts';
 import type { LeaderProgress } from './openArchive.ts';
 

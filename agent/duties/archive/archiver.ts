@@ -19,7 +19,7 @@ import { type LogRecord, parseEntryPlace } from '#storage/wal/records.ts';
 import { LogGap } from '#storage/wal/tail.ts';
 import { describeError, fallBackTo } from '../../host/errors.ts';
 import { logChanges } from '../../host/log.ts';
-import type { AgentContext } from '../ground/context.ts';
+import type { AgentContext } from '../runtime/context.ts';
 import { createLockingUpload } from './makeBackup.ts';
 import { type ArchivePosition, createArchiveOpening, type LeaderProgress } from './openArchive.ts';
 import { createPartUploads, type PartUploads } from './partUploads.ts';

@@ -1,6 +1,6 @@
 /**
  * Connects the duties that share the samples of this member's raft index: the note of its progress on the disk
- * (ground/progress.ts), the marks that say which index was committed when (marking.ts), the archive (archiver.ts)
+ * (runtime/progress.ts), the marks that say which index was committed when (marking.ts), the archive (archiver.ts)
  * and its lag (archiveLag.ts).
  */
 import { createMarkBook } from '#model/data/markBook.ts';
@@ -8,9 +8,9 @@ import type { AgreedData } from '#model/formats/archive.ts';
 import { readLogState } from '#storage/wal/state.ts';
 import { createProgressOfMember, readProgress } from '../../clients/etcd/etcdProgress.ts';
 import { logIfProgrammingError } from '../../host/errors.ts';
-import type { AgentContext } from '../ground/context.ts';
-import { createProgressNoting } from '../ground/progress.ts';
-import { whyRegionIsGivenUp } from '../ground/view/givenUp.ts';
+import type { AgentContext } from '../runtime/context.ts';
+import { createProgressNoting } from '../runtime/progress.ts';
+import { whyRegionIsGivenUp } from '../runtime/view/givenUp.ts';
 import { type ArchiveLag, createArchiveLag } from './archiveLag.ts';
 import { type Archiver, createArchiver } from './archiver.ts';
 import { createHeldLog } from './heldLog.ts';

@@ -3,8 +3,8 @@
  * nothing beyond the damage, and the next leader continues from its own log.
  */
 import { findLogDamage } from '#storage/dataArchive.ts';
-import type { AgentContext } from '../ground/context.ts';
-import type { Observation } from '../ground/view/observe.ts';
+import type { AgentContext } from '../runtime/context.ts';
+import type { Observation } from '../runtime/view/observe.ts';
 import type { Archiving } from './archiving.ts';
 import { noteLogDamage } from './damagedLog.ts';
 

@@ -2,7 +2,7 @@
 import { findLogDamage } from '#storage/dataArchive.ts';
 import type { LogDamage } from '#storage/wal/damage.ts';
 import { markersOnRoot, removeMarkers } from '../../host/markers.ts';
-import type { AgentBasics } from '../ground/basics.ts';
+import type { AgentBasics } from '../runtime/basics.ts';
 
 /** The damage ends when etcd has a raft snapshot in a later file of its log. */
 const checkAgainMs = 600_000;

@@ -11,7 +11,7 @@ import { type Doubt, formatDoubtKey } from '#model/formats/doubts.ts';
 import type { ClusterRecord } from '../../clients/aws/record.ts';
 import type { Upload } from '../../host/bucket.ts';
 import { describeError } from '../../host/errors.ts';
-import type { AgentBasics } from '../ground/basics.ts';
+import type { AgentBasics } from '../runtime/basics.ts';
 import {
   type BackupAccess,
   createLockingUpload,

@@ -25,10 +25,10 @@ import { hashStream } from '../../host/checksums.ts';
 import { describeError, fallBackTo, logIfProgrammingError } from '../../host/errors.ts';
 import { markersOnRoot } from '../../host/markers.ts';
 import { bucketKeys } from '../../protocol.ts';
-import type { AgentBasics } from '../ground/basics.ts';
-import type { Disk } from '../ground/disk.ts';
-import type { Dormancy } from '../ground/services/backups.ts';
-import type { Supervisor } from '../ground/supervise.ts';
+import type { AgentBasics } from '../runtime/basics.ts';
+import type { Disk } from '../runtime/disk.ts';
+import type { Dormancy } from '../runtime/services/backups.ts';
+import type { Supervisor } from '../runtime/supervise.ts';
 import { readClusterToken } from './makeBackup.ts';
 
 type Parts = AgentBasics & { readonly disk: Disk; readonly supervisor: Supervisor };

@@ -11,7 +11,7 @@ import { dataSize } from '#storage/dataDir.ts';
 import { getLogFilesOnDisk, getLogFolder, type LogFiles } from '#storage/wal/files.ts';
 import { fallBackTo } from '../../host/errors.ts';
 import { freeBytes } from '../../host/files.ts';
-import type { AgentContext } from '../ground/context.ts';
+import type { AgentContext } from '../runtime/context.ts';
 
 /** The files on the disk, and the deleted ones that are still open. */
 export interface HeldLog extends LogFiles {

@@ -18,8 +18,8 @@ import { fallBackTo } from '../../host/errors.ts';
 import { freeBytes } from '../../host/files.ts';
 import { spooling } from '../../host/spool.ts';
 import { bucketKeys } from '../../protocol.ts';
-import type { AgentBasics } from '../ground/basics.ts';
-import type { Observation } from '../ground/view/observe.ts';
+import type { AgentBasics } from '../runtime/basics.ts';
+import type { Observation } from '../runtime/view/observe.ts';
 import { noteLogDamage } from './damagedLog.ts';
 
 /** What a backup needs. Both the duties and the commands have it. */

@@ -7,7 +7,7 @@ import type { Coverage } from '#model/record/presence.ts';
 import type { LogFiles } from '#storage/wal/files.ts';
 import { parseEntryPlace } from '#storage/wal/records.ts';
 import { createLogTail, LogGap, type LogTail } from '#storage/wal/tail.ts';
-import type { AgentContext } from '../ground/context.ts';
+import type { AgentContext } from '../runtime/context.ts';
 
 /** What the leader's etcd reported, and when. */
 export interface LeaderProgress extends RaftProgress {

@@ -5,7 +5,7 @@
 import { join } from 'node:path';
 import { parseLogName } from '#storage/wal/records.ts';
 import { listLogFilesInThread } from '#storage/wal/state.ts';
-import type { AgentBasics } from '../ground/basics.ts';
+import type { AgentBasics } from '../runtime/basics.ts';
 
 /** A small backup ends before clients notice it. */
 const unpacedBytes = 8 * 1024 ** 2;

@@ -22,7 +22,7 @@ import {
   writeProbeKey,
 } from '../../restore/raiseRevisions.ts';
 import { runAlone, type StoppedMember } from '../../restore/runAlone.ts';
-import type { AgentBasics } from '../ground/basics.ts';
+import type { AgentBasics } from '../runtime/basics.ts';
 
 export interface RestoreTarget extends Omit<RestoredMember, 'clusterToken'>, Pick<StoppedMember, 'secure'> {
   /** @returns path of the binary */

@@ -24,10 +24,10 @@ import { connectToRunningEtcd } from '../../clients/etcd/currentClient.ts';
 import { describeError } from '../../host/errors.ts';
 import { syncTree } from '../../host/files.ts';
 import { NotLoaded } from '../../restore/loadFailures.ts';
-import type { AgentContext } from '../ground/context.ts';
-import { createConfirmations } from '../ground/view/confirmations.ts';
-import { whyRegionIsGivenUp } from '../ground/view/givenUp.ts';
-import { getWantedCapacity, readGroupIfExists } from '../ground/view/regionViews.ts';
+import type { AgentContext } from '../runtime/context.ts';
+import { createConfirmations } from '../runtime/view/confirmations.ts';
+import { whyRegionIsGivenUp } from '../runtime/view/givenUp.ts';
+import { getWantedCapacity, readGroupIfExists } from '../runtime/view/regionViews.ts';
 import { restoreData } from './restoreData.ts';
 import { secureData } from './secureData.ts';
 

@@ -15,7 +15,7 @@ import { createEtcdClient, type EtcdClient } from '../../clients/etcd/etcdClient
 import { presentedToEtcd } from '../../clients/etcd/etcdHttp.ts';
 import type { Clock } from '../../host/clock.ts';
 import { describeError } from '../../host/errors.ts';
-import type { AgentBasics } from '../ground/basics.ts';
+import type { AgentBasics } from '../runtime/basics.ts';
 import { secureRestoredUsers } from '../users/secureUsers.ts';
 import { describeNewCluster, type RestoreTarget, runEtcdAlone } from './restoreData.ts';
 

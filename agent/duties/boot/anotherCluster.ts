@@ -16,15 +16,15 @@ import { fallBackTo, logIfProgrammingError } from '../../host/errors.ts';
 import { isShortage } from '../../host/files.ts';
 import { keptNote } from '../../host/keptNote.ts';
 import { markersOnRoot } from '../../host/markers.ts';
-import type { AgentBasics } from '../ground/basics.ts';
-import type { AgentContext } from '../ground/context.ts';
-import { mayHoldMember } from '../ground/disk.ts';
-import type { DataFence } from '../ground/services/fence.ts';
-import type { StartDecision } from '../ground/supervise.ts';
-import { listTerminating } from '../ground/view/clusterView.ts';
-import { readActiveSettings } from '../ground/view/givenUp.ts';
-import { hasEnded } from '../ground/view/memberPlaces.ts';
-import type { ReadRegions } from '../ground/view/shareRegions.ts';
+import type { AgentBasics } from '../runtime/basics.ts';
+import type { AgentContext } from '../runtime/context.ts';
+import { mayHoldMember } from '../runtime/disk.ts';
+import type { DataFence } from '../runtime/services/fence.ts';
+import type { StartDecision } from '../runtime/supervise.ts';
+import { listTerminating } from '../runtime/view/clusterView.ts';
+import { readActiveSettings } from '../runtime/view/givenUp.ts';
+import { hasEnded } from '../runtime/view/memberPlaces.ts';
+import type { ReadRegions } from '../runtime/view/shareRegions.ts';
 
 type Parts = AgentBasics & Pick<AgentContext, 'disk' | 'notes' | 'readClusterView'>;
 

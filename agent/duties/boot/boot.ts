@@ -7,11 +7,11 @@ import { describeError, logIfProgrammingError } from '../../host/errors.ts';
 import { buildEtcdCommand, type EtcdCommand } from '../../host/etcdProcess.ts';
 import { logChanges } from '../../host/log.ts';
 import { createResumption, type Resumption } from '../archive/resume.ts';
-import type { AgentContext } from '../ground/context.ts';
-import type { Disk } from '../ground/disk.ts';
-import { readDiskState } from '../ground/diskState.ts';
 import { createAdoptionWait } from '../membership/adoption.ts';
 import { join } from '../membership/join.ts';
+import type { AgentContext } from '../runtime/context.ts';
+import type { Disk } from '../runtime/disk.ts';
+import { readDiskState } from '../runtime/diskState.ts';
 
 const firstPollMs = 200;
 const longestPollMs = 2_000;

@@ -10,12 +10,12 @@ import { whyClusterKeepsData, whyInstanceKeepsData } from '#model/rules/replacem
 import { readLogState } from '#storage/wal/state.ts';
 import { freeBytes } from '../../host/files.ts';
 import { portProblem } from '../../host/ports.ts';
-import type { AgentBasics } from '../ground/basics.ts';
-import type { AgentContext } from '../ground/context.ts';
-import type { Disk } from '../ground/disk.ts';
-import type { StartCause } from '../ground/supervise.ts';
-import type { ClusterView } from '../ground/view/clusterView.ts';
-import { readInterventionPauseReason } from '../ground/view/operationLock.ts';
+import type { AgentBasics } from '../runtime/basics.ts';
+import type { AgentContext } from '../runtime/context.ts';
+import type { Disk } from '../runtime/disk.ts';
+import type { StartCause } from '../runtime/supervise.ts';
+import type { ClusterView } from '../runtime/view/clusterView.ts';
+import { readInterventionPauseReason } from '../runtime/view/operationLock.ts';
 
 /** The guard is made before the context, since the supervisor needs it. */
 export type GuardParts = AgentBasics & Pick<AgentContext, 'disk' | 'notes' | 'turns' | 'readClusterView'>;

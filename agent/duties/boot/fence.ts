@@ -1,7 +1,7 @@
 /** Keeps etcd down while its writes would be thrown away: in a cluster that was replaced, or with data of another one. */
-import type { AgentContext } from '../ground/context.ts';
-import type { Fences } from '../ground/services/fence.ts';
-import type { ReadRegions } from '../ground/view/shareRegions.ts';
+import type { AgentContext } from '../runtime/context.ts';
+import type { Fences } from '../runtime/services/fence.ts';
+import type { ReadRegions } from '../runtime/view/shareRegions.ts';
 import { createDataFence } from './anotherCluster.ts';
 import { createReplacementFence } from './replacedCluster.ts';
 

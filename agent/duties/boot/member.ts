@@ -14,8 +14,8 @@
 import type { Clock } from '../../host/clock.ts';
 import { describeError } from '../../host/errors.ts';
 import type { Log } from '../../host/log.ts';
-import type { AgentContext } from '../ground/context.ts';
-import type { Disk } from '../ground/disk.ts';
+import type { AgentContext } from '../runtime/context.ts';
+import type { Disk } from '../runtime/disk.ts';
 import { boot } from './boot.ts';
 
 const firstRunMs = 50;

@@ -9,8 +9,8 @@ import { describeError, logIfProgrammingError } from '../../host/errors.ts';
 import { keptNote } from '../../host/keptNote.ts';
 import { logChanges } from '../../host/log.ts';
 import { markersOnRoot } from '../../host/markers.ts';
-import type { AgentBasics } from '../ground/basics.ts';
-import type { Fence } from '../ground/services/fence.ts';
+import type { AgentBasics } from '../runtime/basics.ts';
+import type { Fence } from '../runtime/services/fence.ts';
 
 /**
  * The fence reads the zone only if no other duty has done so for this long: the leader's agent does every 45 s while it

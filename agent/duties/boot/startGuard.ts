@@ -13,9 +13,9 @@ import { VolumeFault } from '../../host/dataVolume.ts';
 import { describeError, logIfProgrammingError } from '../../host/errors.ts';
 import type { EtcdCommand } from '../../host/etcdProcess.ts';
 import { isShortage } from '../../host/files.ts';
-import type { StartCause, StartDecision } from '../ground/supervise.ts';
-import type { ClusterState, ClusterView } from '../ground/view/clusterView.ts';
-import { whyRegionIsGivenUp } from '../ground/view/givenUp.ts';
+import type { StartCause, StartDecision } from '../runtime/supervise.ts';
+import type { ClusterState, ClusterView } from '../runtime/view/clusterView.ts';
+import { whyRegionIsGivenUp } from '../runtime/view/givenUp.ts';
 import { type GuardParts, type HostChecks, notListed, whyKeepData } from './failingData.ts';
 
 export interface StartGuard {

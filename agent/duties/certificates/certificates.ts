@@ -26,7 +26,7 @@ import { createCertificateStore } from '../../host/certificateStore.ts';
 import { describeError } from '../../host/errors.ts';
 import { formatCertificates, parseOrNull, parsePem } from '../../host/pem.ts';
 import { remembered } from '../../host/remembered.ts';
-import type { AgentBasics } from '../ground/basics.ts';
+import type { AgentBasics } from '../runtime/basics.ts';
 
 /** What connects the members with those of an adopted cluster. Both are PEM, or empty. */
 export interface OldTrust {

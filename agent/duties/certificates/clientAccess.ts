@@ -10,8 +10,8 @@ import type { TakenBack } from '#model/security/transport.ts';
 import { describeError } from '../../host/errors.ts';
 import { isThere, makeFolder, writeDurably } from '../../host/files.ts';
 import { markersOnRoot } from '../../host/markers.ts';
-import type { AgentBasics } from '../ground/basics.ts';
-import type { AccessAtStart } from '../ground/services/transport.ts';
+import type { AgentBasics } from '../runtime/basics.ts';
+import type { AccessAtStart } from '../runtime/services/transport.ts';
 import { encodeRevocationList } from './revocationList.ts';
 
 export interface ClientAccess {

@@ -6,8 +6,8 @@ import { longestPlannedMs } from '#model/data/sharedComparison.ts';
 import { logIfProgrammingError } from '../../host/errors.ts';
 import { repeatDuring } from '../../host/repeatDuring.ts';
 import { noteComparison } from '../archive/doubts.ts';
-import type { AgentContext } from '../ground/context.ts';
-import type { ClusterState, ReadClusterView } from '../ground/view/clusterView.ts';
+import type { AgentContext } from '../runtime/context.ts';
+import type { ClusterState, ReadClusterView } from '../runtime/view/clusterView.ts';
 import {
   compareByEtcd,
   concludeComparison,

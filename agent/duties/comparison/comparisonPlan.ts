@@ -12,8 +12,8 @@ import { createEtcdClient } from '../../clients/etcd/etcdClient.ts';
 import { isCompactedAt, readHash } from '../../clients/etcd/etcdHash.ts';
 import type { Clock } from '../../host/clock.ts';
 import { fallBackTo } from '../../host/errors.ts';
-import type { ClusterState } from '../ground/view/clusterView.ts';
-import { findPeer, type Peer } from '../ground/view/peers.ts';
+import type { ClusterState } from '../runtime/view/clusterView.ts';
+import { findPeer, type Peer } from '../runtime/view/peers.ts';
 
 export interface DataComparison {
   readonly result: DataVerdict;

@@ -7,8 +7,8 @@ import { type ComparisonRecord, isRunning, plannedComparisonMs } from '#model/da
 import type { ClusterRecord } from '../../clients/aws/record.ts';
 import { describeError } from '../../host/errors.ts';
 import { repeatDuring } from '../../host/repeatDuring.ts';
-import type { AgentContext } from '../ground/context.ts';
-import type { ClusterState } from '../ground/view/clusterView.ts';
+import type { AgentContext } from '../runtime/context.ts';
+import type { ClusterState } from '../runtime/view/clusterView.ts';
 import { type DataComparison, withoutVerdict } from './comparisonPlan.ts';
 import { compareFiles, type FilesAccess } from './fileHash/compareFiles.ts';
 

@@ -1,8 +1,8 @@
 /** A new cluster with the setting `auth` gets no names and no targets of the load balancer until auth is on. */
 
 import { describeError } from '../../host/errors.ts';
-import type { AgentBasics } from '../ground/basics.ts';
-import type { Dns } from '../ground/services/dns.ts';
+import type { AgentBasics } from '../runtime/basics.ts';
+import type { Dns } from '../runtime/services/dns.ts';
 import { nothingWritten } from './dns.ts';
 
 const awaitingAuth = 'the names of this new cluster are published once auth is on';

@@ -24,8 +24,8 @@ import { writesOldNames } from '#model/record/adoption.ts';
 import type { KnownMember } from '#model/rules/knownMembers.ts';
 import { listTooSlowForNames } from '#model/rules/shedding.ts';
 import { securePort } from '#model/security/transport.ts';
-import type { Dns, DnsState, ReconcileFacts } from '../ground/services/dns.ts';
-import { type ClusterState, listTerminating } from '../ground/view/clusterView.ts';
+import type { Dns, DnsState, ReconcileFacts } from '../runtime/services/dns.ts';
+import { type ClusterState, listTerminating } from '../runtime/view/clusterView.ts';
 
 export interface Exceptions {
   /** Instance id of a member that leaves. Clients no longer get it, also if its group still reports it as in service. */

@@ -1,5 +1,5 @@
 /** Keeps an agent that has stood still from writing the names of an old view: another agent has moved them since. */
-import type { ClusterState } from '../ground/view/clusterView.ts';
+import type { ClusterState } from '../runtime/view/clusterView.ts';
 
 /** Longer than a view and a read of the zone take if a member and a region are silent. */
 const oldestViewMs = 20_000;

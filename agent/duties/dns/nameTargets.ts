@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { listNameTargets, type NameTarget, type NameValue, noteInstances } from '#model/dns/nameTargets.ts';
 import { describeError } from '../../host/errors.ts';
-import type { AgentBasics } from '../ground/basics.ts';
+import type { AgentBasics } from '../runtime/basics.ts';
 
 /** Returns null if the record does not answer. */
 export async function readNameTargets(

@@ -3,8 +3,8 @@
 import { decideDrainStep, planTargetChanges } from '#model/dns/targets.ts';
 import { createTargetGroup } from '../../clients/aws/targetGroup.ts';
 import { describeError } from '../../host/errors.ts';
-import type { AgentBasics } from '../ground/basics.ts';
-import type { Dns, ReconcileFacts } from '../ground/services/dns.ts';
+import type { AgentBasics } from '../runtime/basics.ts';
+import type { Dns, ReconcileFacts } from '../runtime/services/dns.ts';
 import { lookAgainMs } from './readPace.ts';
 
 /**

@@ -12,7 +12,7 @@ import { longestPropagationMs, usualPropagationMs } from '#model/dns/propagation
 import type { HostedZone } from '../../clients/aws/hostedZone.ts';
 import type { Clock } from '../../host/clock.ts';
 import { describeError } from '../../host/errors.ts';
-import type { WrittenSets } from '../ground/services/dns.ts';
+import type { WrittenSets } from '../runtime/services/dns.ts';
 
 export interface Withdrawal {
   readonly zoneId: string;

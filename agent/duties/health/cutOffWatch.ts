@@ -5,7 +5,7 @@ import { readProgress } from '../../clients/etcd/etcdProgress.ts';
 import { fallBackTo } from '../../host/errors.ts';
 import { keptNote } from '../../host/keptNote.ts';
 import { markersOnRoot, type Shedding } from '../../host/markers.ts';
-import type { AgentContext } from '../ground/context.ts';
+import type { AgentContext } from '../runtime/context.ts';
 
 /** @param readAtMs when the read began, by the monotonic clock */
 type Read = Omit<Sighting, 'ageMs'> & { readonly readAtMs: number };

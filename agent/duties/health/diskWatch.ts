@@ -19,8 +19,8 @@ import { parseConnectedPeers } from '#model/rules/peerLinks.ts';
 import { createEtcdClient, type ListedMember } from '../../clients/etcd/etcdClient.ts';
 import { exchangeWithEtcd } from '../../clients/etcd/etcdHttp.ts';
 import { fallBackTo, logIfProgrammingError } from '../../host/errors.ts';
-import type { AgentContext } from '../ground/context.ts';
-import type { Observation } from '../ground/view/observe.ts';
+import type { AgentContext } from '../runtime/context.ts';
+import type { Observation } from '../runtime/view/observe.ts';
 
 export interface LatencyAccess {
   /** Returns null if the member does not answer. */

@@ -11,7 +11,7 @@ import {
   readRewrittenFiles,
   readThreads,
 } from '../../host/vitalSigns.ts';
-import type { AgentContext } from '../ground/context.ts';
+import type { AgentContext } from '../runtime/context.ts';
 
 type Release = Pick<EtcdClientOptions, 'version' | 'clusterVersion'>;
 

@@ -7,7 +7,7 @@ import { listClientAddresses } from '#model/dns/addresses.ts';
 import { fastRoundTripMs, slowRoundTripMs } from '#model/reports/latency.ts';
 import { readEtcdVersion } from '../../clients/etcd/etcdClient.ts';
 import { fallBackTo } from '../../host/errors.ts';
-import type { AgentContext } from '../ground/context.ts';
+import type { AgentContext } from '../runtime/context.ts';
 
 export interface NetworkState {
   /** null: not measured, or no voter of the region answers. */

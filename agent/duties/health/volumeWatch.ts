@@ -10,9 +10,9 @@ import { volumeFaultHeading, whyReplacementMustWait } from '#model/rules/volumeF
 import type { VolumeFault } from '../../host/dataVolume.ts';
 import { describeError } from '../../host/errors.ts';
 import { freeBytes } from '../../host/files.ts';
-import type { AgentContext } from '../ground/context.ts';
-import { listTerminating } from '../ground/view/clusterView.ts';
-import { readInterventionPauseReason } from '../ground/view/operationLock.ts';
+import type { AgentContext } from '../runtime/context.ts';
+import { listTerminating } from '../runtime/view/clusterView.ts';
+import { readInterventionPauseReason } from '../runtime/view/operationLock.ts';
 
 export const watchVolumeEveryMs = 10_000;
 /** Faults add up unless the volume works this long between them. Each new mount of a failing one works for a moment. */

@@ -5,7 +5,7 @@
  */
 import { type DutyService, dutyServices, serviceTitles } from '#model/record/presence.ts';
 import { type ProbeResult, probeRoute53, probeS3 } from '../../clients/aws/serviceProbes.ts';
-import type { AgentBasics } from '../ground/basics.ts';
+import type { AgentBasics } from '../runtime/basics.ts';
 
 export interface AwsReach {
   /** Probes the services that have failed. To be called every second. */

@@ -2,9 +2,9 @@
 
 import type { Move } from '#model/rules/interventions.ts';
 import { describeError } from '../../host/errors.ts';
-import type { AgentBasics } from '../ground/basics.ts';
-import type { EtcdAccess } from '../ground/view/etcdAccess.ts';
-import type { Peer } from '../ground/view/peers.ts';
+import type { AgentBasics } from '../runtime/basics.ts';
+import type { EtcdAccess } from '../runtime/view/etcdAccess.ts';
+import type { Peer } from '../runtime/view/peers.ts';
 
 export interface HandOver {
   /** It gets the request, and must run 3.3 or later. */

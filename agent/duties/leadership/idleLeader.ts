@@ -7,7 +7,7 @@
 import type { LeadershipRecord } from '#model/record/record.ts';
 import { nameMember } from '#model/rules/knownMembers.ts';
 import { idleAllowedMs } from '#model/rules/takeover.ts';
-import type { AgentContext } from '../ground/context.ts';
+import type { AgentContext } from '../runtime/context.ts';
 import { findPossibleTakeover, takeOver } from './takeOver.ts';
 
 /** The leader's agent writes its note about once a minute. */

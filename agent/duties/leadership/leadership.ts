@@ -16,10 +16,10 @@ import {
 } from '#model/rules/leadership.ts';
 import { describeError, fallBackTo } from '../../host/errors.ts';
 import { logChanges } from '../../host/log.ts';
-import type { AgentContext } from '../ground/context.ts';
-import type { ClusterState } from '../ground/view/clusterView.ts';
-import type { Observation } from '../ground/view/observe.ts';
 import type { DiskRound } from '../health/diskWatch.ts';
+import type { AgentContext } from '../runtime/context.ts';
+import type { ClusterState } from '../runtime/view/clusterView.ts';
+import type { Observation } from '../runtime/view/observe.ts';
 import { handOver } from './handOver.ts';
 
 export interface LeadershipRound extends Pick<LeadershipFacts, 'diagnosis' | 'networkSlowForMs'> {

@@ -6,7 +6,7 @@ import { describeError, logIfProgrammingError } from '../../host/errors.ts';
 import { freeBytes } from '../../host/files.ts';
 import { logChanges } from '../../host/log.ts';
 import type { Archiving } from '../archive/archiving.ts';
-import type { AgentContext } from '../ground/context.ts';
+import type { AgentContext } from '../runtime/context.ts';
 import type { AwsReach } from './awsReach.ts';
 
 export interface PresenceSources

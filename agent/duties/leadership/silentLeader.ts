@@ -18,7 +18,7 @@ import {
   whyTakeOver,
 } from '#model/rules/takeover.ts';
 import type { Archiving } from '../archive/archiving.ts';
-import type { AgentContext } from '../ground/context.ts';
+import type { AgentContext } from '../runtime/context.ts';
 import type { AwsReach } from './awsReach.ts';
 import { findPossibleTakeover, takeOver } from './takeOver.ts';
 

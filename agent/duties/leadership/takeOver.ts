@@ -5,9 +5,9 @@ import { moveLeaderFrom } from '#model/rules/successors.ts';
 import { listTakeoverTimes, rankForTakeover } from '#model/rules/takeover.ts';
 import { compareVersions } from '#model/versions/versions.ts';
 import { describeError } from '../../host/errors.ts';
-import type { AgentContext } from '../ground/context.ts';
-import type { ClusterState } from '../ground/view/clusterView.ts';
-import { findPeer, type Peer } from '../ground/view/peers.ts';
+import type { AgentContext } from '../runtime/context.ts';
+import type { ClusterState } from '../runtime/view/clusterView.ts';
+import { findPeer, type Peer } from '../runtime/view/peers.ts';
 import { handOver } from './handOver.ts';
 
 /** A move of the leadership to this member that etcd can make. */

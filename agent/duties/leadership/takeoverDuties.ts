@@ -1,5 +1,5 @@
 /** The rounds by which the leader's duties continue elsewhere if its agent fails. docs/internals/design.md has the reasons. */
-import type { AgentContext } from '../ground/context.ts';
+import type { AgentContext } from '../runtime/context.ts';
 import { type AwsReach, createAwsReach } from './awsReach.ts';
 import { createIdleLeaderWatch } from './idleLeader.ts';
 import { createPresenceNoting, type PresenceSources } from './notePresence.ts';

@@ -1,8 +1,8 @@
 /** Cancels a downgrade that no operation continues. etcd lets no member join while one is in progress. */
 
 import { takesPartInDowngrades } from '#model/versions/hops.ts';
-import type { AgentBasics } from '../ground/basics.ts';
-import type { Peer } from '../ground/view/peers.ts';
+import type { AgentBasics } from '../runtime/basics.ts';
+import type { Peer } from '../runtime/view/peers.ts';
 
 /**
  * Call it only while the lock allows changes of the membership.

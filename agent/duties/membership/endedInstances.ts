@@ -10,10 +10,10 @@ import type { AutoScalingInstance, Instances } from '../../clients/aws/group.ts'
 import { describeError } from '../../host/errors.ts';
 import type { Log } from '../../host/log.ts';
 import { clusterTag, getGroupName, terminationHook } from '../../protocol.ts';
-import type { AgentBasics } from '../ground/basics.ts';
-import type { ClusterState } from '../ground/view/clusterView.ts';
-import { hasEnded } from '../ground/view/memberPlaces.ts';
-import type { RegionView } from '../ground/view/regionViews.ts';
+import type { AgentBasics } from '../runtime/basics.ts';
+import type { ClusterState } from '../runtime/view/clusterView.ts';
+import { hasEnded } from '../runtime/view/memberPlaces.ts';
+import type { RegionView } from '../runtime/view/regionViews.ts';
 
 const isInHook = ({ lifecycleState }: AutoScalingInstance): boolean => lifecycleState === 'Terminating:Wait';
 

@@ -1,8 +1,8 @@
 /** Voters that this cluster did not start. They can continue it without any of its instances, so the record names them. */
 import { isDeepStrictEqual } from 'node:util';
 import type { OutsideMembers } from '#model/record/record.ts';
-import type { AgentContext } from '../ground/context.ts';
-import type { ClusterState } from '../ground/view/clusterView.ts';
+import type { AgentContext } from '../runtime/context.ts';
+import type { ClusterState } from '../runtime/view/clusterView.ts';
 
 type ForeignVoterFacts = Pick<ClusterState, 'members' | 'peers' | 'instances' | 'clusterId' | 'outside'>;
 

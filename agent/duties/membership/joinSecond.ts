@@ -4,7 +4,7 @@
  */
 import { isAt } from '#model/dns/addresses.ts';
 import { regionOfZone } from '#model/rules/regions.ts';
-import type { AgentContext } from '../ground/context.ts';
+import type { AgentContext } from '../runtime/context.ts';
 
 export interface SecondMember {
   /** Value of `--initial-cluster`. */

@@ -5,8 +5,8 @@ import { answersReads } from '#model/rules/health.ts';
 import { areAllOthersGone, type LeaveStep, type StoreNotes } from '#model/rules/leaveStep.ts';
 import { describeError, logIfProgrammingError } from '../../host/errors.ts';
 import { getGroupName, terminationHook } from '../../protocol.ts';
-import type { AgentContext } from '../ground/context.ts';
-import { mayHoldMember } from '../ground/disk.ts';
+import type { AgentContext } from '../runtime/context.ts';
+import { mayHoldMember } from '../runtime/disk.ts';
 
 export type StepOutcome = Pick<LeaveStep, 'action' | 'reason'> & { readonly code?: ReasonCode };
 

@@ -11,11 +11,11 @@ import type {
 } from '#model/rules/leaveStep.ts';
 import { countMembersIn, sumWanted, sumWantedOrCurrent } from '#model/rules/regions.ts';
 import { describeError } from '../../host/errors.ts';
-import type { AgentContext } from '../ground/context.ts';
-import { mayHoldMember } from '../ground/disk.ts';
-import { whyStoppedByRecovery } from '../ground/diskState.ts';
-import { type ClusterState, type ClusterView, listTerminating } from '../ground/view/clusterView.ts';
-import { whyRegionIsGivenUp } from '../ground/view/givenUp.ts';
+import type { AgentContext } from '../runtime/context.ts';
+import { mayHoldMember } from '../runtime/disk.ts';
+import { whyStoppedByRecovery } from '../runtime/diskState.ts';
+import { type ClusterState, type ClusterView, listTerminating } from '../runtime/view/clusterView.ts';
+import { whyRegionIsGivenUp } from '../runtime/view/givenUp.ts';
 
 /** @throws Error if the record does not answer */
 export async function readInstanceFacts(context: AgentContext, done: LeaveProgress): Promise<LeavingInstance> {

@@ -8,10 +8,10 @@ import {
   whyLockKeyDoesNotProtect,
 } from '#model/rules/adoptionSteps.ts';
 import { deleteV2KeyWith, readV2Key, writeV2Key } from '../../clients/etcd/etcdLockKeys.ts';
-import type { AgentContext } from '../ground/context.ts';
-import type { ClusterState } from '../ground/view/clusterView.ts';
-import type { Peer } from '../ground/view/peers.ts';
-import { choosePeerForChanges } from '../ground/view/peers.ts';
+import type { AgentContext } from '../runtime/context.ts';
+import type { ClusterState } from '../runtime/view/clusterView.ts';
+import type { Peer } from '../runtime/view/peers.ts';
+import { choosePeerForChanges } from '../runtime/view/peers.ts';
 
 type Holder = Pick<AgentContext, 'identity' | 'turns' | 'readClusterView' | 'record' | 'log' | 'clock'>;
 

@@ -9,9 +9,9 @@ import { getPeerUrl } from '#model/process/arguments.ts';
 import { answersReads } from '#model/rules/health.ts';
 import { changeTimeoutMs } from '../../clients/etcd/etcdMembership.ts';
 import { describeError } from '../../host/errors.ts';
-import type { AgentContext } from '../ground/context.ts';
-import { readPauseReason } from '../ground/view/operationLock.ts';
-import { choosePeerForChanges } from '../ground/view/peers.ts';
+import type { AgentContext } from '../runtime/context.ts';
+import { readPauseReason } from '../runtime/view/operationLock.ts';
+import { choosePeerForChanges } from '../runtime/view/peers.ts';
 
 /** A wrong URL is reported from this round on. During a change of the transport it is wrong for a moment. */
 const reportedFromRound = 3;

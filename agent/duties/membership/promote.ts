@@ -2,9 +2,9 @@
 import type { KnownMember } from '#model/rules/knownMembers.ts';
 import { whyChangeIsUnsafe } from '#model/rules/memberSafety.ts';
 import { changeTimeoutMs, EtcdRefusal } from '../../clients/etcd/etcdMembership.ts';
-import type { AgentContext } from '../ground/context.ts';
-import type { Done } from '../ground/membershipTurns.ts';
-import { choosePeerForChanges } from '../ground/view/peers.ts';
+import type { AgentContext } from '../runtime/context.ts';
+import type { Done } from '../runtime/membershipTurns.ts';
+import { choosePeerForChanges } from '../runtime/view/peers.ts';
 import { hasSpaceToRun } from './volumeSpace.ts';
 
 /** How long the etcd of a second voter must have followed the leader: from then on, both are needed for each write. */

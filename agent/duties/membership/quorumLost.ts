@@ -7,8 +7,8 @@
 import type { LogEndRecord } from '#model/record/recoveryRecord.ts';
 import { findPermanentQuorumLoss } from '#model/rules/recovery.ts';
 import { readLogState } from '#storage/wal/state.ts';
-import type { AgentContext } from '../ground/context.ts';
-import type { Observation } from '../ground/view/observe.ts';
+import type { AgentContext } from '../runtime/context.ts';
+import type { Observation } from '../runtime/view/observe.ts';
 import { stopIfGivenUp } from './stopGivenUp.ts';
 
 /** The returned function is called with each observation of this member. An election ends before the second one. */

@@ -14,9 +14,9 @@
 import { describeRemoval, type KnownMember } from '#model/rules/knownMembers.ts';
 import type { ClusterRecord } from '../../clients/aws/record.ts';
 import { changeTimeoutMs } from '../../clients/etcd/etcdMembership.ts';
-import type { AgentBasics } from '../ground/basics.ts';
-import type { TurnInHand } from '../ground/membershipTurns.ts';
-import type { Peer } from '../ground/view/peers.ts';
+import type { AgentBasics } from '../runtime/basics.ts';
+import type { TurnInHand } from '../runtime/membershipTurns.ts';
+import type { Peer } from '../runtime/view/peers.ts';
 
 type Parts = Pick<AgentBasics, 'log' | 'etcd'> & { readonly record: Pick<ClusterRecord, 'audit'> };
 

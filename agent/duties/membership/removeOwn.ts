@@ -3,10 +3,10 @@
 import type { LeaveStep } from '#model/rules/leaveStep.ts';
 import { whyNotStop } from '#model/rules/stopping.ts';
 import { describeError } from '../../host/errors.ts';
-import type { AgentContext } from '../ground/context.ts';
-import type { TurnInHand } from '../ground/membershipTurns.ts';
-import type { ClusterState } from '../ground/view/clusterView.ts';
-import { choosePeerForChanges, findPeer, type Peer } from '../ground/view/peers.ts';
+import type { AgentContext } from '../runtime/context.ts';
+import type { TurnInHand } from '../runtime/membershipTurns.ts';
+import type { ClusterState } from '../runtime/view/clusterView.ts';
+import { choosePeerForChanges, findPeer, type Peer } from '../runtime/view/peers.ts';
 import { recordRemoval, requestRemoval } from './removeMember.ts';
 
 /**

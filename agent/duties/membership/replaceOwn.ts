@@ -10,11 +10,11 @@ import { describeError } from '../../host/errors.ts';
 import { logChanges } from '../../host/log.ts';
 import { noteComparison } from '../archive/doubts.ts';
 import { type CompareData, compareData } from '../comparison/compareData.ts';
-import type { AgentContext } from '../ground/context.ts';
-import type { TurnInHand } from '../ground/membershipTurns.ts';
-import type { ClusterState } from '../ground/view/clusterView.ts';
-import { readInterventionPauseReason } from '../ground/view/operationLock.ts';
-import { choosePeerForChanges, findPeer } from '../ground/view/peers.ts';
+import type { AgentContext } from '../runtime/context.ts';
+import type { TurnInHand } from '../runtime/membershipTurns.ts';
+import type { ClusterState } from '../runtime/view/clusterView.ts';
+import { readInterventionPauseReason } from '../runtime/view/operationLock.ts';
+import { choosePeerForChanges, findPeer } from '../runtime/view/peers.ts';
 import { removeMember } from './removeMember.ts';
 
 /**

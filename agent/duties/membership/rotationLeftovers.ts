@@ -5,8 +5,8 @@
  */
 
 import { whyRotationIsAbandoned } from '#model/record/rotationRecord.ts';
-import type { AgentContext } from '../ground/context.ts';
-import { readActiveSettings } from '../ground/view/givenUp.ts';
+import type { AgentContext } from '../runtime/context.ts';
+import { readActiveSettings } from '../runtime/view/givenUp.ts';
 
 /**
  * Runs one check, in the leader's agent.

@@ -4,8 +4,8 @@ import { listClientAddresses } from '#model/dns/addresses.ts';
 import { findAgentFault } from '#model/record/presence.ts';
 import { canPause } from '#model/rules/memberSafety.ts';
 import { fallBackTo } from '../../host/errors.ts';
-import type { AgentContext } from '../ground/context.ts';
-import { whyRegionIsGivenUp } from '../ground/view/givenUp.ts';
+import type { AgentContext } from '../runtime/context.ts';
+import { whyRegionIsGivenUp } from '../runtime/view/givenUp.ts';
 
 /**
  * Returns whether the region was given up. boot/startGuard.ts holds the next start of etcd.

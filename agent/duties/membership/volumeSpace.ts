@@ -5,13 +5,13 @@ import { formatMebibytes, spaceToRun } from '#model/data/volumeSpace.ts';
 import { type Copies, createCopies } from '../../host/copies.ts';
 import { freeBytes, isFree, measureFolder } from '../../host/files.ts';
 import type { Layout } from '../../host/layout.ts';
-import type { AgentContext } from '../ground/context.ts';
-import { isLearnerData } from '../ground/disk.ts';
-import type { ClusterState } from '../ground/view/clusterView.ts';
-import { createConfirmations } from '../ground/view/confirmations.ts';
-import type { EtcdAccess } from '../ground/view/etcdAccess.ts';
-import { judge } from '../ground/view/observe.ts';
-import { choosePeerForChanges } from '../ground/view/peers.ts';
+import type { AgentContext } from '../runtime/context.ts';
+import { isLearnerData } from '../runtime/disk.ts';
+import type { ClusterState } from '../runtime/view/clusterView.ts';
+import { createConfirmations } from '../runtime/view/confirmations.ts';
+import type { EtcdAccess } from '../runtime/view/etcdAccess.ts';
+import { judge } from '../runtime/view/observe.ts';
+import { choosePeerForChanges } from '../runtime/view/peers.ts';
 import { removeMember } from './removeMember.ts';
 
 /** Returns one round. */

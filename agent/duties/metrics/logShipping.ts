@@ -16,7 +16,7 @@ import { keptNote } from '../../host/keptNote.ts';
 import { logChanges } from '../../host/log.ts';
 import { type Appended, fileSource, type LogSource } from '../../host/logSources.ts';
 import { markersOnRoot } from '../../host/markers.ts';
-import type { AgentBasics } from '../ground/basics.ts';
+import type { AgentBasics } from '../runtime/basics.ts';
 
 export interface LogShipping {
   /** Sends new lines until the process ends. It is no row of table.ts, since it also runs while the agent boots. */

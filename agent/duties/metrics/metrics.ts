@@ -35,8 +35,8 @@ import { keptNote } from '../../host/keptNote.ts';
 import type { Log } from '../../host/log.ts';
 import { markersOnRoot } from '../../host/markers.ts';
 import type { Description } from '../../protocol.ts';
-import type { AgentContext } from '../ground/context.ts';
-import { readAuthState } from '../ground/view/authState.ts';
+import type { AgentContext } from '../runtime/context.ts';
+import { readAuthState } from '../runtime/view/authState.ts';
 import { createRequestRecords } from './requestRecords.ts';
 import { readVolumeValues } from './volumeValues.ts';
 

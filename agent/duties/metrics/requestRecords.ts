@@ -8,7 +8,7 @@ import {
   requestMetrics,
 } from '#model/reports/requestMetrics.ts';
 import { readMetricsPage } from '../../clients/etcd/etcdMetrics.ts';
-import type { AgentContext } from '../ground/context.ts';
+import type { AgentContext } from '../runtime/context.ts';
 
 /** Returns the record for the time since the last call. None at first, without the setting, or if etcd does not answer. */
 type ReadRecords = (

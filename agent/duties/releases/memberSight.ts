@@ -3,7 +3,7 @@ import { type Sight, seesAsMuch } from '#model/rules/agentTrial.ts';
 import { fallBackTo } from '../../host/errors.ts';
 import { logChanges } from '../../host/log.ts';
 import { markersOnRoot } from '../../host/markers.ts';
-import type { AgentBasics } from '../ground/basics.ts';
+import type { AgentBasics } from '../runtime/basics.ts';
 
 export interface MemberSight {
   /** @param sha256 of the next release */

@@ -1,7 +1,7 @@
 /** Keeps the release of this member installed. etcd runs on without its file, but could not be started again. */
 
 import { describeError } from '../../host/errors.ts';
-import type { AgentContext } from '../ground/context.ts';
+import type { AgentContext } from '../runtime/context.ts';
 
 export async function keepReleaseInstalled({
   identity,

@@ -11,8 +11,8 @@ import { describeError } from '../../host/errors.ts';
 import { makeFolder, removeDurably, renameDurably, sync } from '../../host/files.ts';
 import type { Log } from '../../host/log.ts';
 import { bucketKeys } from '../../protocol.ts';
-import type { AgentBasics } from '../ground/basics.ts';
-import { readInterventionPauseReason } from '../ground/view/operationLock.ts';
+import type { AgentBasics } from '../runtime/basics.ts';
+import { readInterventionPauseReason } from '../runtime/view/operationLock.ts';
 import { createMemberSight } from './memberSight.ts';
 
 /**

@@ -18,8 +18,8 @@ import { answersReads } from '#model/rules/health.ts';
 import { dataSize } from '#storage/dataDir.ts';
 import { keptNote } from '../../host/keptNote.ts';
 import { markersOnRoot, type NotedFlags } from '../../host/markers.ts';
-import type { AgentBasics } from '../ground/basics.ts';
-import type { FlagTrial } from '../ground/services/tuning.ts';
+import type { AgentBasics } from '../runtime/basics.ts';
+import type { FlagTrial } from '../runtime/services/tuning.ts';
 
 /** For an empty database. */
 const startWithinMs = 60_000;

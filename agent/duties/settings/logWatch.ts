@@ -23,7 +23,7 @@ import { describeError, fallBackTo } from '../../host/errors.ts';
 import { keptNote } from '../../host/keptNote.ts';
 import { logChanges } from '../../host/log.ts';
 import { markersOnRoot } from '../../host/markers.ts';
-import type { AgentBasics } from '../ground/basics.ts';
+import type { AgentBasics } from '../runtime/basics.ts';
 import { createBurstSampling } from './burstSamples.ts';
 
 export interface LogWatch {

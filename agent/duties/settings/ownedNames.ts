@@ -4,7 +4,7 @@ import { clusterDomain } from '#model/dns/dnsRecords.ts';
 import type { ClusterSettings } from '#model/record/clusterSettings.ts';
 import { createHostedZone } from '../../clients/aws/hostedZone.ts';
 import { describeError } from '../../host/errors.ts';
-import type { AgentBasics } from '../ground/basics.ts';
+import type { AgentBasics } from '../runtime/basics.ts';
 
 /** Returns the names that the member may advertise: none without `advertiseNames`, null if unknown. Never throws. */
 type ReadOwnedNames = (settings: ClusterSettings) => Promise<readonly string[] | null>;

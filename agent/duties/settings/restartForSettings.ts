@@ -7,11 +7,11 @@ import { etcdUptimeSeconds } from '../../clients/etcd/etcdMetrics.ts';
 import { describeError } from '../../host/errors.ts';
 import { buildEtcdCommand } from '../../host/etcdProcess.ts';
 import type { Draining } from '../dns/drain.ts';
-import type { AgentContext } from '../ground/context.ts';
-import type { Tuning } from '../ground/services/tuning.ts';
-import { type ClusterView, isAlone } from '../ground/view/clusterView.ts';
-import type { Observation } from '../ground/view/observe.ts';
-import { readPauseReason } from '../ground/view/operationLock.ts';
+import type { AgentContext } from '../runtime/context.ts';
+import type { Tuning } from '../runtime/services/tuning.ts';
+import { type ClusterView, isAlone } from '../runtime/view/clusterView.ts';
+import type { Observation } from '../runtime/view/observe.ts';
+import { readPauseReason } from '../runtime/view/operationLock.ts';
 import { decideRestartStep, restartAndUndrain, waitBecause } from '../stopping/restartForDuty.ts';
 import type { RestartStep } from '../stopping/restartMember.ts';
 

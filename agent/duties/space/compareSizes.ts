@@ -4,8 +4,8 @@ import { listClientAddresses } from '#model/dns/addresses.ts';
 import type { DatabaseSize } from '#model/reports/metrics.ts';
 import { createEtcdClient } from '../../clients/etcd/etcdClient.ts';
 import { describeError, fallBackTo } from '../../host/errors.ts';
-import type { AgentContext } from '../ground/context.ts';
-import { findPeer, type Peer } from '../ground/view/peers.ts';
+import type { AgentContext } from '../runtime/context.ts';
+import { findPeer, type Peer } from '../runtime/view/peers.ts';
 
 /** Returns null unless other members contradict this size. Never throws. */
 export type CompareSize = (own: DatabaseSize) => Promise<Oversize | null>;

@@ -10,10 +10,10 @@ import {
 import { compactsHistory } from '#model/process/tuning.ts';
 import { createEtcdClient } from '../../clients/etcd/etcdClient.ts';
 import { describeError } from '../../host/errors.ts';
-import type { AgentContext } from '../ground/context.ts';
-import type { ClusterState } from '../ground/view/clusterView.ts';
-import { readPauseReason } from '../ground/view/operationLock.ts';
-import type { Peer } from '../ground/view/peers.ts';
+import type { AgentContext } from '../runtime/context.ts';
+import type { ClusterState } from '../runtime/view/clusterView.ts';
+import { readPauseReason } from '../runtime/view/operationLock.ts';
+import type { Peer } from '../runtime/view/peers.ts';
 import { createDefragmentation } from './defragment.ts';
 import { compactEarly, readFloor } from './history.ts';
 

@@ -11,10 +11,10 @@ import { whyNotStop } from '#model/rules/stopping.ts';
 import { createEtcdClient } from '../../clients/etcd/etcdClient.ts';
 import { etcdQuotaBytes, readSnapshotStreams } from '../../clients/etcd/etcdMetrics.ts';
 import { fallBackTo } from '../../host/errors.ts';
-import type { AgentContext } from '../ground/context.ts';
-import type { ClusterState } from '../ground/view/clusterView.ts';
-import { readFreeSpace } from '../ground/view/freeSpace.ts';
-import { findPeer, type Peer } from '../ground/view/peers.ts';
+import type { AgentContext } from '../runtime/context.ts';
+import type { ClusterState } from '../runtime/view/clusterView.ts';
+import { readFreeSpace } from '../runtime/view/freeSpace.ts';
+import { findPeer, type Peer } from '../runtime/view/peers.ts';
 
 export interface Defragmentation {
   /**

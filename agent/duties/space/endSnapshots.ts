@@ -7,10 +7,10 @@ import { type SizeFinding, withoutHeldPages } from '#model/data/oversize.ts';
 import { defragmentationArguments } from '#model/process/flags.ts';
 import type { StopPurpose } from '#model/rules/stopping.ts';
 import type { Draining } from '../dns/drain.ts';
-import type { AgentContext } from '../ground/context.ts';
-import { readFreeSpace } from '../ground/view/freeSpace.ts';
-import type { Observation } from '../ground/view/observe.ts';
-import { readPauseReason } from '../ground/view/operationLock.ts';
+import type { AgentContext } from '../runtime/context.ts';
+import { readFreeSpace } from '../runtime/view/freeSpace.ts';
+import type { Observation } from '../runtime/view/observe.ts';
+import { readPauseReason } from '../runtime/view/operationLock.ts';
 import { decideRestartStep, restartAndUndrain, waitBecause } from '../stopping/restartForDuty.ts';
 import type { Restart, RestartContext } from '../stopping/restartMember.ts';
 

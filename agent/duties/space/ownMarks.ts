@@ -8,7 +8,7 @@
 import { addRevisionMark, findRevisionAt, mergeRevisionMarks, type RevisionMark } from '#model/data/revisions.ts';
 import { keptNote } from '../../host/keptNote.ts';
 import { markersOnRoot } from '../../host/markers.ts';
-import type { AgentContext } from '../ground/context.ts';
+import type { AgentContext } from '../runtime/context.ts';
 
 export interface KeptHistory {
   readonly clusterId: string;

@@ -8,7 +8,7 @@ import type { HistorySettings, RevisionMark, RevisionsRecord, Usage } from '#mod
 import { etcdKeyspace } from '../../clients/etcd/etcdMetrics.ts';
 import { describeError } from '../../host/errors.ts';
 import { logChanges } from '../../host/log.ts';
-import type { AgentContext } from '../ground/context.ts';
+import type { AgentContext } from '../runtime/context.ts';
 import type { KeptHistory, OwnMarks } from './ownMarks.ts';
 
 type Recorded = Required<Pick<RevisionsRecord, 'marks' | 'sizes'>>;

@@ -2,8 +2,8 @@
 import { decideSizeFinding, isNearQuota, type SizeFinding } from '#model/data/oversize.ts';
 import type { DatabaseSize } from '#model/reports/metrics.ts';
 import { readSnapshotStreams } from '../../clients/etcd/etcdMetrics.ts';
-import type { AgentContext } from '../ground/context.ts';
-import type { Observation } from '../ground/view/observe.ts';
+import type { AgentContext } from '../runtime/context.ts';
+import type { Observation } from '../runtime/view/observe.ts';
 import { createSizeComparison, findVotersInView } from './compareSizes.ts';
 
 export interface SizeWatch {

@@ -10,7 +10,7 @@ import { describeError, logIfProgrammingError } from '../../host/errors.ts';
 import { repeatDuring } from '../../host/repeatDuring.ts';
 import type { ComputeHash } from '../comparison/fileHash/answerRequests.ts';
 import type { Draining } from '../dns/drain.ts';
-import type { AgentContext } from '../ground/context.ts';
+import type { AgentContext } from '../runtime/context.ts';
 import { decideRestartStep, restartAndUndrain } from './restartForDuty.ts';
 import type { Restart } from './restartMember.ts';
 

@@ -1,8 +1,8 @@
 import { type StopFacts, type StopPurpose, whyNotStop } from '#model/rules/stopping.ts';
 import { planHandOver } from '#model/rules/successors.ts';
 import type { Draining } from '../dns/drain.ts';
-import type { AgentContext } from '../ground/context.ts';
-import type { ClusterView } from '../ground/view/clusterView.ts';
+import type { AgentContext } from '../runtime/context.ts';
+import type { ClusterView } from '../runtime/view/clusterView.ts';
 import {
   type Restart,
   type RestartContext,

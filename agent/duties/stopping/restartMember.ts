@@ -12,11 +12,11 @@ import type { EtcdMembership, EtcdMembershipOptions } from '../../clients/etcd/e
 import type { Clock } from '../../host/clock.ts';
 import type { Log } from '../../host/log.ts';
 import type { Draining } from '../dns/drain.ts';
-import type { Interventions } from '../ground/interventions.ts';
-import type { MembershipTurns, TurnInHand } from '../ground/membershipTurns.ts';
-import type { Supervisor } from '../ground/supervise.ts';
-import { type ClusterState, type ClusterView, isAlone } from '../ground/view/clusterView.ts';
 import { handOver } from '../leadership/handOver.ts';
+import type { Interventions } from '../runtime/interventions.ts';
+import type { MembershipTurns, TurnInHand } from '../runtime/membershipTurns.ts';
+import type { Supervisor } from '../runtime/supervise.ts';
+import { type ClusterState, type ClusterView, isAlone } from '../runtime/view/clusterView.ts';
 
 export interface RestartContext extends Pick<Draining, 'drain'> {
   readonly identity: Identity;

@@ -10,9 +10,9 @@ import { hangsAfterMs } from '../../host/dataVolume.ts';
 import { describeError } from '../../host/errors.ts';
 import { markersOnRoot } from '../../host/markers.ts';
 import type { Draining } from '../dns/drain.ts';
-import type { AgentContext } from '../ground/context.ts';
 import type { CutOffWatch } from '../health/cutOffWatch.ts';
 import type { MemberHealth } from '../health/memberHealth.ts';
+import type { AgentContext } from '../runtime/context.ts';
 import { toStopFacts } from './stopFacts.ts';
 
 /** A stop can last as long as a volume hangs. By now the member answers no read, which prevents other stops. */

@@ -1,5 +1,5 @@
 import type { StopFacts } from '#model/rules/stopping.ts';
-import { type ClusterView, isAlone, listTerminating } from '../ground/view/clusterView.ts';
+import { type ClusterView, isAlone, listTerminating } from '../runtime/view/clusterView.ts';
 
 /** Returns what a view says about a stop of this instance's member. */
 export function toStopFacts(view: ClusterView, instanceId: string): StopFacts {

@@ -6,7 +6,7 @@ import { identifyLastRestore } from '#model/users/distrust.ts';
 import { listObstaclesToAuth, listUnusedPasswords, toNotAppliedProblem } from '#model/users/userProblems.ts';
 import type { AuthStatus } from '../../clients/etcd/etcdAuth.ts';
 import { describeError } from '../../host/errors.ts';
-import { readPauseReason } from '../ground/view/operationLock.ts';
+import { readPauseReason } from '../runtime/view/operationLock.ts';
 import { readGatewayPasswords } from './gatewayPasswords.ts';
 import { type CheckParts, createUserCheck, type UserCheck } from './userCheck.ts';
 

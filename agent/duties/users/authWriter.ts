@@ -5,7 +5,7 @@ import type { UserSettings } from '#model/users/openAccess.ts';
 import type { UserChange } from '#model/users/userChanges.ts';
 import { needsBackup } from '#model/users/userLimits.ts';
 import type { EtcdAuth } from '../../clients/etcd/etcdAuth.ts';
-import type { AgentBasics } from '../ground/basics.ts';
+import type { AgentBasics } from '../runtime/basics.ts';
 
 export type UsersContext = Pick<AgentBasics, 'identity' | 'record' | 'aws' | 'log' | 'clock'>;
 

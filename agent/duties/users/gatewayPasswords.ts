@@ -2,7 +2,7 @@
 import type { Problem } from '#model/reports/problems.ts';
 import { type DeclaredUsers, passwordSecretName } from '#model/users/declaredUsers.ts';
 import { readPassword } from '../../clients/aws/passwords.ts';
-import type { AgentBasics } from '../ground/basics.ts';
+import type { AgentBasics } from '../runtime/basics.ts';
 
 export interface GatewayPasswords {
   /** By user. */

@@ -15,8 +15,8 @@ import {
 import { createEtcdAuth, type EtcdAuth } from '../../clients/etcd/etcdAuth.ts';
 import { readEtcdVersion } from '../../clients/etcd/etcdClient.ts';
 import { describeError, fallBackTo } from '../../host/errors.ts';
-import type { AgentContext } from '../ground/context.ts';
-import { readAuthState } from '../ground/view/authState.ts';
+import type { AgentContext } from '../runtime/context.ts';
+import { readAuthState } from '../runtime/view/authState.ts';
 import { type AccessWriter, openAccessWriter } from './accessWriter.ts';
 import { type Applied, applyAndEnable, applyAndWait, type SettingsParts } from './applySettings.ts';
 import { createAuthWriter } from './authWriter.ts';

@@ -1,6 +1,6 @@
 /**
  * All that an agent does to a running member: whether the operator's pause (record/pause.ts) stops it, and how often it
- * may repeat. duties/ground/interventions.ts applies both, and counts each restart and move. Pure.
+ * may repeat. duties/runtime/interventions.ts applies both, and counts each restart and move. Pure.
  *
  * What is not listed continues in a pause, such as the start of a crashed etcd, joining, leaving, the removal of a lost
  * member, names, auth and the archive. Data is replaced once a day at most, by a claim (replacement.ts, data/memberData.ts).

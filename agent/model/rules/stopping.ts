@@ -1,7 +1,7 @@
 /**
  * Decides whether a member may stop, or stop serving. `purposes` lists all that can stop etcd: the supervisor
- * (duties/ground/supervise.ts) takes no request without one, and refuses one whose checks were not just passed
- * (duties/ground/interventions.ts). interventions.ts says which purposes a pause stops, and has their brakes. Pure.
+ * (duties/runtime/supervise.ts) takes no request without one, and refuses one whose checks were not just passed
+ * (duties/runtime/interventions.ts). interventions.ts says which purposes a pause stops, and has their brakes. Pure.
  */
 
 import { type Diagnosis, isSick } from './diagnosis.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, jest, test } from '@jest/globals';
 import { awaitMemberGone, awaitNewMember } from '../../../agent/commands/awaitMembership.ts';
-import type { Observation } from '../../../agent/duties/ground/view/observe.ts';
+import type { Observation } from '../../../agent/duties/runtime/view/observe.ts';
 import { inFakeTime, startMs } from '../../fakes/time.ts';
 import { partly } from '../../partly.ts';
 import { healthyMember } from '../model/members.ts';

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, test } from '@jest/globals';
 import type { TaskTokens } from '../../../agent/clients/aws/taskToken.ts';
 import { type CommandReceiver, createCommands } from '../../../agent/commands/index.ts';
-import type { Observation } from '../../../agent/duties/ground/view/observe.ts';
+import type { Observation } from '../../../agent/duties/runtime/view/observe.ts';
 import { type CommandEnvelope, type CommandOutcome, type Description, encodeCommand } from '../../../agent/protocol.ts';
 import { eventually } from '../../cluster/support/cluster.ts';
 import { newFolder } from '../../folders.ts';

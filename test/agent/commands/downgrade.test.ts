@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { awaitClusterVersion, prepareDowngrade } from '../../../agent/commands/clusterVersion.ts';
-import type { Peer } from '../../../agent/duties/ground/view/peers.ts';
 import { endDowngrade } from '../../../agent/duties/membership/endDowngrade.ts';
+import type { Peer } from '../../../agent/duties/runtime/view/peers.ts';
 import { inFakeTime } from '../../fakes/time.ts';
 import { partly } from '../../partly.ts';
 import { contextWith as dutyContextWith } from '../duties/context.ts';

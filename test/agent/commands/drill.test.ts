@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { CommandContext } from '../../../agent/commands/commandContext.ts';
 import { createDrills } from '../../../agent/commands/drill/index.ts';
-import type { AgentBasics } from '../../../agent/duties/ground/basics.ts';
+import type { AgentBasics } from '../../../agent/duties/runtime/basics.ts';
 import { agentEnvironment, layoutBelow } from '../../../agent/host/layout.ts';
 import { markersOnRoot } from '../../../agent/host/markers.ts';
 import { newFolder } from '../../folders.ts';

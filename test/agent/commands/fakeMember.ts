@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { AdoptionContext } from '../../../agent/commands/adoptionContext.ts';
 import type { CommandContext } from '../../../agent/commands/commandContext.ts';
-import { createReports } from '../../../agent/duties/ground/reports.ts';
+import { createReports } from '../../../agent/duties/runtime/reports.ts';
 import { systemClock } from '../../../agent/host/clock.ts';
 import { layoutBelow } from '../../../agent/host/layout.ts';
 import { startMs } from '../../fakes/time.ts';

@@ -3,7 +3,7 @@ import { expect, test } from '@jest/globals';
 import { listV2Keys } from '#storage/snap/v2Store.ts';
 import { createEtcdClient } from '../../../agent/clients/etcd/etcdClient.ts';
 import { deleteV2Keys } from '../../../agent/commands/v2Store.ts';
-import { etcdOverHttp } from '../../../agent/duties/ground/view/etcdAccess.ts';
+import { etcdOverHttp } from '../../../agent/duties/runtime/view/etcdAccess.ts';
 import { hasV2Keys } from '../../../agent/restore/raiseRevisions.ts';
 import { runAlone } from '../../../agent/restore/runAlone.ts';
 import { resolveEtcd } from '../../../infra/local/etcd/resolve.ts';

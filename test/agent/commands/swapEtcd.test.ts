@@ -1,7 +1,7 @@
 import { expect, jest, test } from '@jest/globals';
 import type { MemberSpec } from '#model/process/arguments.ts';
 import { swapEtcd } from '../../../agent/commands/swapEtcd.ts';
-import type { ClusterView } from '../../../agent/duties/ground/view/clusterView.ts';
+import type { ClusterView } from '../../../agent/duties/runtime/view/clusterView.ts';
 import { elapsedMs, inFakeTime } from '../../fakes/time.ts';
 import type { Partly } from '../../partly.ts';
 import { partly } from '../../partly.ts';

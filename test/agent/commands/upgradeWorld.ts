@@ -5,7 +5,7 @@ import { expect } from '@jest/globals';
 import type { MemberSpec } from '#model/process/arguments.ts';
 import type { StepInput } from '../../../agent/commands/stepActions.ts';
 import { upgradeMember } from '../../../agent/commands/upgradeMember.ts';
-import { createDisk } from '../../../agent/duties/ground/disk.ts';
+import { createDisk } from '../../../agent/duties/runtime/disk.ts';
 import { layoutBelow } from '../../../agent/host/layout.ts';
 import { inFakeTime } from '../../fakes/time.ts';
 import { newFolder } from '../../folders.ts';

@@ -1,7 +1,7 @@
 import type { Aws } from '../../../agent/clients/aws/aws.ts';
-import type { AgentContext } from '../../../agent/duties/ground/context.ts';
-import { createReports } from '../../../agent/duties/ground/reports.ts';
-import { etcdOverHttp } from '../../../agent/duties/ground/view/etcdAccess.ts';
+import type { AgentContext } from '../../../agent/duties/runtime/context.ts';
+import { createReports } from '../../../agent/duties/runtime/reports.ts';
+import { etcdOverHttp } from '../../../agent/duties/runtime/view/etcdAccess.ts';
 import { systemClock } from '../../../agent/host/clock.ts';
 import { type Partly, partly } from '../../partly.ts';
 import { interventionsWith } from './interventionsWith.ts';

@@ -1,5 +1,5 @@
 /** Membership turns without competition. */
-import type { MembershipTurns, TurnInHand } from '../../../agent/duties/ground/membershipTurns.ts';
+import type { MembershipTurns, TurnInHand } from '../../../agent/duties/runtime/membershipTurns.ts';
 
 export function freeTurns(more: Partial<TurnInHand> = {}): MembershipTurns {
   const turn = { check: () => {}, renew: async () => {}, ...more };

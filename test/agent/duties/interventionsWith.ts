@@ -1,7 +1,7 @@
 /** The real gate of an agent, with a record that has no pause unless a test gives one. */
-import type { AgentBasics } from '../../../agent/duties/ground/basics.ts';
-import { createInterventions } from '../../../agent/duties/ground/interventions.ts';
-import { createOperatorPause } from '../../../agent/duties/ground/operatorPause.ts';
+import type { AgentBasics } from '../../../agent/duties/runtime/basics.ts';
+import { createInterventions } from '../../../agent/duties/runtime/interventions.ts';
+import { createOperatorPause } from '../../../agent/duties/runtime/operatorPause.ts';
 import { systemClock } from '../../../agent/host/clock.ts';
 import { type Partly, partly } from '../../partly.ts';
 

@@ -2,10 +2,10 @@
 
 import { mkdirSync } from 'node:fs';
 import { jest } from '@jest/globals';
-import type { AgentContext } from '../../../agent/duties/ground/context.ts';
-import { createDisk } from '../../../agent/duties/ground/disk.ts';
-import { createReports } from '../../../agent/duties/ground/reports.ts';
-import type { ReconcileFacts } from '../../../agent/duties/ground/services/dns.ts';
+import type { AgentContext } from '../../../agent/duties/runtime/context.ts';
+import { createDisk } from '../../../agent/duties/runtime/disk.ts';
+import { createReports } from '../../../agent/duties/runtime/reports.ts';
+import type { ReconcileFacts } from '../../../agent/duties/runtime/services/dns.ts';
 import { startDuties } from '../../../agent/duties/table.ts';
 import { layoutBelow } from '../../../agent/host/layout.ts';
 import { answerRequests } from '../../fakes/http.ts';

@@ -4,7 +4,7 @@ import assert from 'node:assert';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, jest, test } from '@jest/globals';
-import { createReports } from '../../../agent/duties/ground/reports.ts';
+import { createReports } from '../../../agent/duties/runtime/reports.ts';
 import { sendProgrammingErrorsTo } from '../../../agent/host/errors.ts';
 import { newFolder } from '../../folders.ts';
 import { knownMember } from '../model/members.ts';

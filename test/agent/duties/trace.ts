@@ -1,6 +1,6 @@
 /** Parts of an agent that record their calls in order. */
 import { expect } from '@jest/globals';
-import type { MembershipTurns } from '../../../agent/duties/ground/membershipTurns.ts';
+import type { MembershipTurns } from '../../../agent/duties/runtime/membershipTurns.ts';
 
 export function createTrace() {
   const done: string[] = [];

@@ -3,9 +3,9 @@
 import { AwsCallError } from '../../../agent/clients/aws/awsErrors.ts';
 import type { AutoScalingGroup, Ec2Instance } from '../../../agent/clients/aws/group.ts';
 import type { ListedMember } from '../../../agent/clients/etcd/etcdClient.ts';
-import { createClusterView } from '../../../agent/duties/ground/view/clusterView.ts';
-import type { Peer } from '../../../agent/duties/ground/view/peers.ts';
-import { shareRegions } from '../../../agent/duties/ground/view/shareRegions.ts';
+import { createClusterView } from '../../../agent/duties/runtime/view/clusterView.ts';
+import type { Peer } from '../../../agent/duties/runtime/view/peers.ts';
+import { shareRegions } from '../../../agent/duties/runtime/view/shareRegions.ts';
 import { contextWith } from './context.ts';
 
 const region = 'eu-west-1';

@@ -2,9 +2,9 @@
 import { readdirSync } from 'node:fs';
 import { expect, jest, test } from '@jest/globals';
 import { createStartGuard } from '../../../agent/duties/boot/startGuard.ts';
-import { createDisk, mayHoldMember } from '../../../agent/duties/ground/disk.ts';
-import { createReports } from '../../../agent/duties/ground/reports.ts';
 import { readInstanceFacts } from '../../../agent/duties/membership/leaveFacts.ts';
+import { createDisk, mayHoldMember } from '../../../agent/duties/runtime/disk.ts';
+import { createReports } from '../../../agent/duties/runtime/reports.ts';
 import { partly } from '../../partly.ts';
 import { mountedVolume } from '../host/mountedVolume.ts';
 import { instance } from './boot/bootedInstance.ts';

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { mostLostWrites } from '#model/record/dormant.ts';
 import { createEtcdClient } from '../../../agent/clients/etcd/etcdClient.ts';
-import { createMemberNotes } from '../../../agent/duties/ground/memberNotes.ts';
+import { createMemberNotes } from '../../../agent/duties/runtime/memberNotes.ts';
 import { read, write } from '../../../infra/local/rehearse/kv.ts';
 import { dnsAgrees } from '../support/afterScenario.ts';
 import {

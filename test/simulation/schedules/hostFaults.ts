@@ -4,7 +4,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AutoScalingClient, TerminateInstanceInAutoScalingGroupCommand } from '@aws-sdk/client-auto-scaling';
-import { createMemberNotes } from '../../../agent/duties/ground/memberNotes.ts';
+import { createMemberNotes } from '../../../agent/duties/runtime/memberNotes.ts';
 import { layoutBelow } from '../../../agent/host/layout.ts';
 import { readPidFile } from '../../../agent/host/processes.ts';
 import { signalProcesses } from '../../../infra/local/aws/ec2/processes.ts';

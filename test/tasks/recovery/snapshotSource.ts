@@ -10,7 +10,7 @@ import { prepareNewCluster } from '#storage/rewrite/newCluster.ts';
 import { readEtcdVersion } from '../../../agent/clients/etcd/etcdClient.ts';
 import { exchange } from '../../../agent/clients/http.ts';
 import { restoreData } from '../../../agent/duties/archive/restoreData.ts';
-import { createReports } from '../../../agent/duties/ground/reports.ts';
+import { createReports } from '../../../agent/duties/runtime/reports.ts';
 import { layoutBelow } from '../../../agent/host/layout.ts';
 import { chooseRaisingRelease } from '../../../agent/restore/raiseRevisions.ts';
 import type { RestoreMember } from '../../../agent/restore/restoreProcess.ts';

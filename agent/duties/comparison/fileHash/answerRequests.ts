@@ -5,7 +5,7 @@ import type { Fields } from '#model/record/items.ts';
 import { getDatabasePath } from '#storage/bbolt/database.ts';
 import { fallBackTo } from '../../../host/errors.ts';
 import { repeatDuring } from '../../../host/repeatDuring.ts';
-import type { AgentContext } from '../../ground/context.ts';
+import type { AgentContext } from '../../runtime/context.ts';
 import { type HashFile, hashByChild } from './hashProcess.ts';
 
 /** Never throws: a failure is an outcome. */

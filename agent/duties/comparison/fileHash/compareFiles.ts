@@ -8,7 +8,7 @@ import { selectNextForEtcdHash } from '#model/data/sharedComparison.ts';
 import type { ClusterRecord } from '../../../clients/aws/record.ts';
 import { readHash } from '../../../clients/etcd/etcdHash.ts';
 import { fallBackTo } from '../../../host/errors.ts';
-import type { ClusterState } from '../../ground/view/clusterView.ts';
+import type { ClusterState } from '../../runtime/view/clusterView.ts';
 import {
   type ComparisonPlan,
   concludeComparison,

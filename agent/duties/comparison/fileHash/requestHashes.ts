@@ -11,8 +11,8 @@ import type { DataHash } from '#model/data/memberData.ts';
 import type { Fields } from '#model/record/items.ts';
 import type { ClusterRecord } from '../../../clients/aws/record.ts';
 import { fallBackTo } from '../../../host/errors.ts';
-import type { AgentContext } from '../../ground/context.ts';
-import type { ClusterState } from '../../ground/view/clusterView.ts';
+import type { AgentContext } from '../../runtime/context.ts';
+import type { ClusterState } from '../../runtime/view/clusterView.ts';
 import { type ComparisonPlan, type DataComparison, withoutVerdict } from '../comparisonPlan.ts';
 
 export interface HashAccess extends Pick<AgentContext, 'clock' | 'readClusterView'> {

@@ -14,7 +14,7 @@ import {
 } from '#model/formats/archive.ts';
 import { field } from '#storage/protobuf/wire.ts';
 import { createLogWriter } from '#storage/wal/writer.ts';
-import { createReports } from '../../../../agent/duties/ground/reports.ts';
+import { createReports } from '../../../../agent/duties/runtime/reports.ts';
 import { newFolder } from '../../../folders.ts';
 import { partly } from '../../../partly.ts';
 import { message } from '../../../protobuf.ts';

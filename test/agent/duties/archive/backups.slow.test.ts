@@ -5,7 +5,7 @@ import type { BackupRecord } from '#model/data/backups.ts';
 import { latestPatch } from '#model/versions/minors.ts';
 import { createEtcdClient } from '../../../../agent/clients/etcd/etcdClient.ts';
 import { createBackups } from '../../../../agent/duties/archive/backups.ts';
-import type { Backups } from '../../../../agent/duties/ground/services/backups.ts';
+import type { Backups } from '../../../../agent/duties/runtime/services/backups.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';
 import { write } from '../../../../infra/local/rehearse/kv.ts';
 import { eventually } from '../../../cluster/support/cluster.ts';

@@ -9,7 +9,7 @@ import { backUp } from '../../../../agent/commands/backUp.ts';
 import { createBackups } from '../../../../agent/duties/archive/backups.ts';
 import { createLeaderLogCheck } from '../../../../agent/duties/archive/damagedLeader.ts';
 import { makeArchivedBackup } from '../../../../agent/duties/archive/makeBackup.ts';
-import { createReports } from '../../../../agent/duties/ground/reports.ts';
+import { createReports } from '../../../../agent/duties/runtime/reports.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';
 import { write } from '../../../../infra/local/rehearse/kv.ts';
 import { eventually } from '../../../cluster/support/cluster.ts';

@@ -26,9 +26,9 @@ import { connectToRunningEtcd } from '../../../../agent/clients/etcd/currentClie
 import { createDormancy } from '../../../../agent/duties/archive/goDormant.ts';
 import { createResumption, endResumption, type FirstMember } from '../../../../agent/duties/archive/resume.ts';
 import { getCommandVersion } from '../../../../agent/duties/boot/boot.ts';
-import { createDisk } from '../../../../agent/duties/ground/disk.ts';
-import { createMemberNotes } from '../../../../agent/duties/ground/memberNotes.ts';
-import { createSupervisor } from '../../../../agent/duties/ground/supervise.ts';
+import { createDisk } from '../../../../agent/duties/runtime/disk.ts';
+import { createMemberNotes } from '../../../../agent/duties/runtime/memberNotes.ts';
+import { createSupervisor } from '../../../../agent/duties/runtime/supervise.ts';
 import { hashFileContent } from '../../../../agent/host/checksums.ts';
 import { buildEtcdCommand, type EtcdCommand } from '../../../../agent/host/etcdProcess.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';

@@ -10,7 +10,7 @@ import type { DormantRecord } from '#model/record/dormant.ts';
 import { describeShortfalls } from '#model/rules/restoredCluster.ts';
 import { recordKinds } from '#storage/wal/records.ts';
 import { createDormancy } from '../../../../agent/duties/archive/goDormant.ts';
-import type { AgentContext } from '../../../../agent/duties/ground/context.ts';
+import type { AgentContext } from '../../../../agent/duties/runtime/context.ts';
 import { markersOnRoot } from '../../../../agent/host/markers.ts';
 import { newFolder } from '../../../folders.ts';
 import type { Partly } from '../../../partly.ts';

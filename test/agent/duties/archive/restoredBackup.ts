@@ -5,7 +5,7 @@ import type { StoredData } from '#model/record/dormant.ts';
 import { prepareNewCluster } from '#storage/rewrite/newCluster.ts';
 import type { LogRecord } from '#storage/wal/records.ts';
 import { restoreData } from '../../../../agent/duties/archive/restoreData.ts';
-import { createReports } from '../../../../agent/duties/ground/reports.ts';
+import { createReports } from '../../../../agent/duties/runtime/reports.ts';
 import { hashFileContent } from '../../../../agent/host/checksums.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';
 import { chooseRaisingRelease } from '../../../../agent/restore/raiseRevisions.ts';

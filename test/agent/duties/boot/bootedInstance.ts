@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, jest } from '@jest/globals';
 import type { MemberSpec } from '#model/process/arguments.ts';
 import { boot } from '../../../../agent/duties/boot/boot.ts';
-import { createDisk } from '../../../../agent/duties/ground/disk.ts';
+import { createDisk } from '../../../../agent/duties/runtime/disk.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';
 import { newFolder } from '../../../folders.ts';
 import { partly } from '../../../partly.ts';

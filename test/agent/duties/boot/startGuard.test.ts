@@ -1,9 +1,9 @@
 import { beforeEach, describe, expect, test } from '@jest/globals';
 import type { LogOnDisk, RaftProgress } from '#model/data/progress.ts';
 import { createStartGuard, type StartGuard } from '../../../../agent/duties/boot/startGuard.ts';
-import { createReports } from '../../../../agent/duties/ground/reports.ts';
-import type { StartCause } from '../../../../agent/duties/ground/supervise.ts';
-import type { ClusterView } from '../../../../agent/duties/ground/view/clusterView.ts';
+import { createReports } from '../../../../agent/duties/runtime/reports.ts';
+import type { StartCause } from '../../../../agent/duties/runtime/supervise.ts';
+import type { ClusterView } from '../../../../agent/duties/runtime/view/clusterView.ts';
 import type { Replaced } from '../../../../agent/host/markers.ts';
 import { partly } from '../../../partly.ts';
 import { knownMember } from '../../model/members.ts';

@@ -15,7 +15,7 @@ import { compareData } from '../../../../agent/duties/comparison/compareData.ts'
 import { createHashAnswering } from '../../../../agent/duties/comparison/fileHash/answerRequests.ts';
 import { compareFiles } from '../../../../agent/duties/comparison/fileHash/compareFiles.ts';
 import type { HashFile } from '../../../../agent/duties/comparison/fileHash/hashProcess.ts';
-import type { ClusterState } from '../../../../agent/duties/ground/view/clusterView.ts';
+import type { ClusterState } from '../../../../agent/duties/runtime/view/clusterView.ts';
 import { write } from '../../../../infra/local/rehearse/kv.ts';
 import { readRestoredHash } from '../../../../tasks/recovery/testing/restoredHash.ts';
 import { eventually } from '../../../cluster/support/cluster.ts';

@@ -1,6 +1,6 @@
 import { expect, jest, test } from '@jest/globals';
 import { withWaitForAuth } from '../../../../agent/duties/dns/afterAuth.ts';
-import type { Dns } from '../../../../agent/duties/ground/services/dns.ts';
+import type { Dns } from '../../../../agent/duties/runtime/services/dns.ts';
 import { partly } from '../../../partly.ts';
 import { contextWith } from '../context.ts';
 

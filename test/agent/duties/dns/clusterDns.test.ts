@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { buildDnsFacts, reconcileDns } from '../../../../agent/duties/dns/clusterDns.ts';
-import type { Dns, ReconcileFacts } from '../../../../agent/duties/ground/services/dns.ts';
-import type { ClusterState } from '../../../../agent/duties/ground/view/clusterView.ts';
+import type { Dns, ReconcileFacts } from '../../../../agent/duties/runtime/services/dns.ts';
+import type { ClusterState } from '../../../../agent/duties/runtime/view/clusterView.ts';
 import { partly } from '../../../partly.ts';
 import { knownMember } from '../../model/members.ts';
 

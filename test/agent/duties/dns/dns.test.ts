@@ -8,7 +8,7 @@ import type { Metadata } from '../../../../agent/clients/aws/metadata.ts';
 import type { ClusterRecord } from '../../../../agent/clients/aws/record.ts';
 import { createDns } from '../../../../agent/duties/dns/dns.ts';
 import { lookAgainMs } from '../../../../agent/duties/dns/readPace.ts';
-import type { Dns, ReconcileFacts } from '../../../../agent/duties/ground/services/dns.ts';
+import type { Dns, ReconcileFacts } from '../../../../agent/duties/runtime/services/dns.ts';
 import { type LocalAws, openLocalAws } from '../../../../infra/local/aws/localAws.ts';
 import { changedRecordSets } from '../../../../infra/local/aws/route53/changes.ts';
 import { newFolder } from '../../../folders.ts';

@@ -5,7 +5,7 @@ import { expect, jest, test } from '@jest/globals';
 import type { RecordSet } from '#model/dns/dnsRecords.ts';
 import { lastingNames } from '#model/dns/endpointNames.ts';
 import { hasStrandedName } from '#model/dns/nameTargets.ts';
-import type { ReconcileFacts } from '../../../../agent/duties/ground/services/dns.ts';
+import type { ReconcileFacts } from '../../../../agent/duties/runtime/services/dns.ts';
 import { onTestFinished } from '../../../jest/lifecycle.ts';
 import { mockFunctionsOf } from '../../../jest/mocks.ts';
 import { listing } from '../../clients/aws/listings.ts';

@@ -4,7 +4,7 @@ import type { ChangeResourceRecordSetsRequest } from '@aws-sdk/client-route-53';
 import { expect, jest, test } from '@jest/globals';
 import type { AdoptionRecord } from '#model/record/adoption.ts';
 import { withOldNames } from '../../../../agent/duties/dns/oldNames.ts';
-import type { DnsState, ReconcileFacts } from '../../../../agent/duties/ground/services/dns.ts';
+import type { DnsState, ReconcileFacts } from '../../../../agent/duties/runtime/services/dns.ts';
 import { partly } from '../../../partly.ts';
 import { listing } from '../../clients/aws/listings.ts';
 import { awsAnswering, contextWith } from '../context.ts';

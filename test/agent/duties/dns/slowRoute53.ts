@@ -3,7 +3,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { AwsCallError } from '../../../../agent/clients/aws/awsErrors.ts';
 import { createDns } from '../../../../agent/duties/dns/dns.ts';
 import { withOldNames } from '../../../../agent/duties/dns/oldNames.ts';
-import type { ClusterState } from '../../../../agent/duties/ground/view/clusterView.ts';
+import type { ClusterState } from '../../../../agent/duties/runtime/view/clusterView.ts';
 import { createRoute53 } from '../../../../infra/local/aws/route53/index.ts';
 import { AwsError, type LocalContext } from '../../../../infra/local/aws/wire/service.ts';
 import { partly } from '../../../partly.ts';

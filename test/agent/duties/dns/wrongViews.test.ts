@@ -2,7 +2,7 @@
 import { expect, test } from '@jest/globals';
 import type { KnownMember } from '#model/rules/knownMembers.ts';
 import { buildDnsFacts } from '../../../../agent/duties/dns/clusterDns.ts';
-import type { ClusterState } from '../../../../agent/duties/ground/view/clusterView.ts';
+import type { ClusterState } from '../../../../agent/duties/runtime/view/clusterView.ts';
 import { partly } from '../../../partly.ts';
 import { knownMember } from '../../model/members.ts';
 import { runningDuties, until } from '../runningDuties.ts';

@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from '@jest/globals';
 import type { ReportedProgress } from '../../../../agent/clients/etcd/etcdProgress.ts';
-import type { AgentContext } from '../../../../agent/duties/ground/context.ts';
 import { createCutOffWatch } from '../../../../agent/duties/health/cutOffWatch.ts';
+import type { AgentContext } from '../../../../agent/duties/runtime/context.ts';
 import { partly } from '../../../partly.ts';
 
 const state = mkdtempSync(join(tmpdir(), 'cut-off-'));

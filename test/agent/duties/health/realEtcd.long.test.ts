@@ -9,7 +9,7 @@ import { answersReads } from '#model/rules/health.ts';
 import { forgetsLeader } from '#model/versions/lostLeader.ts';
 import { latestPatch } from '#model/versions/minors.ts';
 import { putKey } from '../../../../agent/clients/etcd/etcdKeys.ts';
-import { observe } from '../../../../agent/duties/ground/view/observe.ts';
+import { observe } from '../../../../agent/duties/runtime/view/observe.ts';
 import { readDatabaseWriteMs, readHeldConnections } from '../../../../agent/host/vitalSigns.ts';
 import { resolveEtcd } from '../../../../infra/local/etcd/resolve.ts';
 import { eventually, within } from '../../../cluster/support/cluster.ts';

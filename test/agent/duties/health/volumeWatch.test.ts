@@ -1,8 +1,8 @@
 /** When an instance without its data volume requests its replacement. */
 import { expect, jest, test } from '@jest/globals';
 import type { KnownMember } from '#model/rules/knownMembers.ts';
-import { createReports } from '../../../../agent/duties/ground/reports.ts';
 import { createVolumeWatch, watchRootVolume } from '../../../../agent/duties/health/volumeWatch.ts';
+import { createReports } from '../../../../agent/duties/runtime/reports.ts';
 import { VolumeFault } from '../../../../agent/host/dataVolume.ts';
 import { healthyMember, knownMember } from '../../model/members.ts';
 import { contextWith } from '../context.ts';

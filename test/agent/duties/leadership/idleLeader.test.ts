@@ -2,8 +2,8 @@
 
 import { beforeEach, expect, test } from '@jest/globals';
 import type { KnownMember } from '#model/rules/knownMembers.ts';
-import type { ClusterView } from '../../../../agent/duties/ground/view/clusterView.ts';
 import { createIdleLeaderWatch } from '../../../../agent/duties/leadership/idleLeader.ts';
+import type { ClusterView } from '../../../../agent/duties/runtime/view/clusterView.ts';
 import type { Partly } from '../../../partly.ts';
 import { knownMember } from '../../model/members.ts';
 import { contextWith } from '../context.ts';

@@ -5,12 +5,12 @@
 import { beforeEach, describe, expect, jest, test } from '@jest/globals';
 import type { Latencies } from '#model/reports/latency.ts';
 import { relievedForMs } from '#model/rules/leadership.ts';
-import type { AgentContext } from '../../../../agent/duties/ground/context.ts';
-import { createReports, type Reports } from '../../../../agent/duties/ground/reports.ts';
-import type { ClusterState, ClusterView } from '../../../../agent/duties/ground/view/clusterView.ts';
-import type { Observation } from '../../../../agent/duties/ground/view/observe.ts';
 import { createDiskWatch, type DiskWatch } from '../../../../agent/duties/health/diskWatch.ts';
 import { createLeadership, type Leadership } from '../../../../agent/duties/leadership/leadership.ts';
+import type { AgentContext } from '../../../../agent/duties/runtime/context.ts';
+import { createReports, type Reports } from '../../../../agent/duties/runtime/reports.ts';
+import type { ClusterState, ClusterView } from '../../../../agent/duties/runtime/view/clusterView.ts';
+import type { Observation } from '../../../../agent/duties/runtime/view/observe.ts';
 import { onTestFinished } from '../../../jest/lifecycle.ts';
 import type { Partly } from '../../../partly.ts';
 import { partly } from '../../../partly.ts';

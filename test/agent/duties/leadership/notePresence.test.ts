@@ -3,8 +3,8 @@
 import { expect, jest, test } from '@jest/globals';
 import { compareWithNotes } from '#model/data/overdueWrites.ts';
 import { presenceEveryMs } from '#model/record/presence.ts';
-import type { AgentContext } from '../../../../agent/duties/ground/context.ts';
 import { createPresenceNoting, type PresenceSources } from '../../../../agent/duties/leadership/notePresence.ts';
+import type { AgentContext } from '../../../../agent/duties/runtime/context.ts';
 import { type Partly, partly } from '../../../partly.ts';
 import { iso, leader, old, put } from '../archive/archivingLeader.ts';
 import { contextWith } from '../context.ts';

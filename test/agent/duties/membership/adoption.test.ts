@@ -1,8 +1,8 @@
 /** The duties of an agent during an adoption. */
 import { expect, jest, test } from '@jest/globals';
 import type { AdoptionRecord } from '#model/record/adoption.ts';
-import type { AgentContext } from '../../../../agent/duties/ground/context.ts';
 import { createAdoptionWait, watchAdoption } from '../../../../agent/duties/membership/adoption.ts';
+import type { AgentContext } from '../../../../agent/duties/runtime/context.ts';
 import { useTimersWithSleep } from '../../../fakes/time.ts';
 import type { Partly } from '../../../partly.ts';
 import { failing } from '../../commands/fakeMember.ts';

@@ -1,10 +1,10 @@
 /** RecoverCluster reads which foreign voters can continue the cluster after the loss of every instance. */
 import { expect, test } from '@jest/globals';
 import type { OutsideMembers } from '#model/record/record.ts';
-import type { MembershipTurns } from '../../../../agent/duties/ground/membershipTurns.ts';
-import type { ClusterState } from '../../../../agent/duties/ground/view/clusterView.ts';
-import type { Peer } from '../../../../agent/duties/ground/view/peers.ts';
 import { noteForeignVoters } from '../../../../agent/duties/membership/foreignVoters.ts';
+import type { MembershipTurns } from '../../../../agent/duties/runtime/membershipTurns.ts';
+import type { ClusterState } from '../../../../agent/duties/runtime/view/clusterView.ts';
+import type { Peer } from '../../../../agent/duties/runtime/view/peers.ts';
 import { partly } from '../../../partly.ts';
 import { knownMember } from '../../model/members.ts';
 import { freeTurns } from '../freeTurns.ts';

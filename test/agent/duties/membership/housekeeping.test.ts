@@ -4,8 +4,8 @@
  */
 import { expect, jest, test } from '@jest/globals';
 import type { LockRecord } from '#model/record/record.ts';
-import type { AgentContext } from '../../../../agent/duties/ground/context.ts';
 import { createHousekeeping } from '../../../../agent/duties/membership/housekeeping.ts';
+import type { AgentContext } from '../../../../agent/duties/runtime/context.ts';
 import type { Partly } from '../../../partly.ts';
 import { partly } from '../../../partly.ts';
 import { knownMember } from '../../model/members.ts';

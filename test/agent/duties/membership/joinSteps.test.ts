@@ -2,8 +2,8 @@
 import { mkdirSync, readdirSync } from 'node:fs';
 import { describe, expect, jest, test } from '@jest/globals';
 import type { TransportMode } from '#model/record/start.ts';
-import type { AgentContext } from '../../../../agent/duties/ground/context.ts';
 import { join } from '../../../../agent/duties/membership/join.ts';
+import type { AgentContext } from '../../../../agent/duties/runtime/context.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';
 import { newFolder } from '../../../folders.ts';
 import type { Partly } from '../../../partly.ts';

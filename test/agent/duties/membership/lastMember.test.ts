@@ -1,7 +1,7 @@
 /** An instance that may have the only copy of the data stays until another member or the bucket has it. */
 import { describe, expect, jest, test } from '@jest/globals';
-import type { AgentContext } from '../../../../agent/duties/ground/context.ts';
 import { holdInstance, leaveToBetterMember, storeData } from '../../../../agent/duties/membership/lastMember.ts';
+import type { AgentContext } from '../../../../agent/duties/runtime/context.ts';
 import type { Partly } from '../../../partly.ts';
 import { contextWith } from '../context.ts';
 import { inOrder, noView } from '../trace.ts';

@@ -1,8 +1,8 @@
 /** How the agent of a terminated instance leaves: as the only member, with other members, or with the whole stack. */
 import { describe, expect, test } from '@jest/globals';
 import type { LogEndRecord, StoredMemberData } from '#model/record/recoveryRecord.ts';
-import type { AgentContext } from '../../../../agent/duties/ground/context.ts';
 import { leaveWhenTerminated } from '../../../../agent/duties/membership/leave.ts';
+import type { AgentContext } from '../../../../agent/duties/runtime/context.ts';
 import { markersOnRoot } from '../../../../agent/host/markers.ts';
 import { newFolder } from '../../../folders.ts';
 import type { Partly } from '../../../partly.ts';

@@ -2,9 +2,9 @@
 
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
 import type { Draining } from '../../../../agent/duties/dns/drain.ts';
-import type { AgentContext } from '../../../../agent/duties/ground/context.ts';
-import { createReports } from '../../../../agent/duties/ground/reports.ts';
 import { leaveWhenTerminated } from '../../../../agent/duties/membership/leave.ts';
+import type { AgentContext } from '../../../../agent/duties/runtime/context.ts';
+import { createReports } from '../../../../agent/duties/runtime/reports.ts';
 import type { Partly } from '../../../partly.ts';
 import { knownMember } from '../../model/members.ts';
 import { contextWith } from '../context.ts';

@@ -3,12 +3,12 @@ import { afterAll, beforeAll, beforeEach, expect, test } from '@jest/globals';
 import type { AdoptionRecord } from '#model/record/adoption.ts';
 import { formatLockValue, oldLockKeys } from '#model/rules/adoptionSteps.ts';
 import { readV2Key, readV2State, writeV2Key } from '../../../../agent/clients/etcd/etcdLockKeys.ts';
-import type { ClusterState } from '../../../../agent/duties/ground/view/clusterView.ts';
 import {
   holdLockKeys,
   releaseLockKeys,
   whyOldLeaderMayRemove,
 } from '../../../../agent/duties/membership/oldLockKeys.ts';
+import type { ClusterState } from '../../../../agent/duties/runtime/view/clusterView.ts';
 import { callV2 } from '../../../../infra/local/aws/predecessor/appliance.ts';
 import { eventually } from '../../../cluster/support/cluster.ts';
 import { ownAddress } from '../../../loopback.ts';

@@ -2,9 +2,9 @@
 
 import { fail } from 'node:assert';
 import { describe, expect, jest, test } from '@jest/globals';
-import type { AgentContext } from '../../../../agent/duties/ground/context.ts';
-import { createReports } from '../../../../agent/duties/ground/reports.ts';
 import { createPeerUrlWatch, peerUrlFits } from '../../../../agent/duties/membership/ownPeerUrl.ts';
+import type { AgentContext } from '../../../../agent/duties/runtime/context.ts';
+import { createReports } from '../../../../agent/duties/runtime/reports.ts';
 import type { Partly } from '../../../partly.ts';
 import { contextWith } from '../context.ts';
 import { freeTurns } from '../freeTurns.ts';

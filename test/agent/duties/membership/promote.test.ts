@@ -1,8 +1,8 @@
 /** When a learner becomes a voter. Two voters need each other, so one that keeps failing would stop all writes. */
 import { expect, jest, test } from '@jest/globals';
 import { EtcdRefusal } from '../../../../agent/clients/etcd/etcdMembership.ts';
-import type { AgentContext } from '../../../../agent/duties/ground/context.ts';
 import { createPromotion } from '../../../../agent/duties/membership/promote.ts';
+import type { AgentContext } from '../../../../agent/duties/runtime/context.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';
 import type { Partly } from '../../../partly.ts';
 import { knownMember } from '../../model/members.ts';

@@ -3,8 +3,8 @@
 import { fail } from 'node:assert';
 import { expect, jest, test } from '@jest/globals';
 import { createDataWatch } from '../../../../agent/duties/comparison/watchData.ts';
-import { createReports } from '../../../../agent/duties/ground/reports.ts';
 import { createReplacement } from '../../../../agent/duties/membership/replaceOwn.ts';
+import { createReports } from '../../../../agent/duties/runtime/reports.ts';
 import { knownMember } from '../../model/members.ts';
 import { contextWith } from '../context.ts';
 

@@ -1,13 +1,13 @@
 import { fail } from 'node:assert';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
-import type { MembershipTurns } from '../../../../agent/duties/ground/membershipTurns.ts';
-import { createReports } from '../../../../agent/duties/ground/reports.ts';
 import {
   createVolumeSpace,
   hasSpaceToRun,
   readLargestDatabaseBytes as largestDatabase,
 } from '../../../../agent/duties/membership/volumeSpace.ts';
+import type { MembershipTurns } from '../../../../agent/duties/runtime/membershipTurns.ts';
+import { createReports } from '../../../../agent/duties/runtime/reports.ts';
 import type { Copies } from '../../../../agent/host/copies.ts';
 import { fakeOnly } from '../../../fakes/time.ts';
 import { newFolder } from '../../../folders.ts';

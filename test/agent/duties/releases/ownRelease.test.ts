@@ -1,6 +1,6 @@
 import { expect, jest, test } from '@jest/globals';
-import { createReports } from '../../../../agent/duties/ground/reports.ts';
 import { keepReleaseInstalled } from '../../../../agent/duties/releases/ownRelease.ts';
+import { createReports } from '../../../../agent/duties/runtime/reports.ts';
 import { contextWith } from '../context.ts';
 
 test('a release that was deleted while etcd runs is installed again, or reported', async () => {

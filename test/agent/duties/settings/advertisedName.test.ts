@@ -5,7 +5,7 @@ import { ownerText } from '#model/dns/dnsRecords.ts';
 import { lastingNames } from '#model/dns/endpointNames.ts';
 import { buildEtcdArguments, toTransportFields } from '#model/process/arguments.ts';
 import type { TransportMode } from '#model/record/start.ts';
-import type { Tuning } from '../../../../agent/duties/ground/services/tuning.ts';
+import type { Tuning } from '../../../../agent/duties/runtime/services/tuning.ts';
 import { createTuning } from '../../../../agent/duties/settings/tuning.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';
 import { newFolder } from '../../../folders.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { MemberDatabase } from '#model/data/fragmentation.ts';
-import type { ClusterState } from '../../../../agent/duties/ground/view/clusterView.ts';
+import type { ClusterState } from '../../../../agent/duties/runtime/view/clusterView.ts';
 import { createDefragmentation } from '../../../../agent/duties/space/defragment.ts';
 import { partly } from '../../../partly.ts';
 import { startEtcdStub } from '../../etcdStub.ts';

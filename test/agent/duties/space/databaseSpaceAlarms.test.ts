@@ -1,7 +1,7 @@
 import { fail } from 'node:assert';
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
-import { createReports } from '../../../../agent/duties/ground/reports.ts';
-import type { ClusterState } from '../../../../agent/duties/ground/view/clusterView.ts';
+import { createReports } from '../../../../agent/duties/runtime/reports.ts';
+import type { ClusterState } from '../../../../agent/duties/runtime/view/clusterView.ts';
 import { createDatabaseSpace } from '../../../../agent/duties/space/databaseSpace.ts';
 import { deadlines, fakeOnly } from '../../../fakes/time.ts';
 import { partly } from '../../../partly.ts';

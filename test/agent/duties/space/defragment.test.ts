@@ -2,7 +2,7 @@
 
 import { expect, jest, test } from '@jest/globals';
 import type { MemberDatabase } from '#model/data/fragmentation.ts';
-import type { ClusterState } from '../../../../agent/duties/ground/view/clusterView.ts';
+import type { ClusterState } from '../../../../agent/duties/runtime/view/clusterView.ts';
 import { createDefragmentation } from '../../../../agent/duties/space/defragment.ts';
 import { useTimersWithSleep } from '../../../fakes/time.ts';
 import { partly } from '../../../partly.ts';

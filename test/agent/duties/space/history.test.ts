@@ -1,8 +1,8 @@
 /** Early compaction and the forecast, against a database in which each revision takes 1 KiB. */
 import { expect, jest, test } from '@jest/globals';
 import type { RevisionsRecord } from '#model/data/revisions.ts';
-import { createReports } from '../../../../agent/duties/ground/reports.ts';
-import type { Observation } from '../../../../agent/duties/ground/view/observe.ts';
+import { createReports } from '../../../../agent/duties/runtime/reports.ts';
+import type { Observation } from '../../../../agent/duties/runtime/view/observe.ts';
 import { newFolder } from '../../../folders.ts';
 import { mockFunctionsOf } from '../../../jest/mocks.ts';
 import { partly } from '../../../partly.ts';

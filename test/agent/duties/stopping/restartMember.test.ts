@@ -1,7 +1,7 @@
 import { fail } from 'node:assert';
 import { beforeEach, expect, test } from '@jest/globals';
-import { turnMs } from '../../../../agent/duties/ground/membershipTurns.ts';
-import type { ClusterView } from '../../../../agent/duties/ground/view/clusterView.ts';
+import { turnMs } from '../../../../agent/duties/runtime/membershipTurns.ts';
+import type { ClusterView } from '../../../../agent/duties/runtime/view/clusterView.ts';
 import {
   type RestartContext,
   type RestartProgress,

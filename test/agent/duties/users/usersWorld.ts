@@ -6,7 +6,7 @@ import type { CertifiedClient } from '#model/security/clientCertificates.ts';
 import type { Acceptance, AuthRecord, AuthState } from '#model/users/authRecord.ts';
 import { passwordSecretName } from '#model/users/declaredUsers.ts';
 import type { AccessRecord, AccessState } from '#model/users/openAccess.ts';
-import { createReports } from '../../../../agent/duties/ground/reports.ts';
+import { createReports } from '../../../../agent/duties/runtime/reports.ts';
 import { partly } from '../../../partly.ts';
 import { awsAnswering, contextWith } from '../context.ts';
 

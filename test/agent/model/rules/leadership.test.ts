@@ -5,7 +5,7 @@ import { awayAllowedMs, decideLeadership, type LeadershipFacts, slowAllowedMs } 
 import { quorum } from '#model/rules/membership.ts';
 import { chooseSuccessors, findQuorumRegion } from '#model/rules/successors.ts';
 import { decideUpgradeStep } from '#model/versions/upgradeStep.ts';
-import type { ClusterView } from '../../../../agent/duties/ground/view/clusterView.ts';
+import type { ClusterView } from '../../../../agent/duties/runtime/view/clusterView.ts';
 import { decideRestartStep } from '../../../../agent/duties/stopping/restartForDuty.ts';
 import { forAll } from '../../../forAll.ts';
 import { partly } from '../../../partly.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import type { LockRecord } from '#model/record/record.ts';
 import { getPauseReason, holdsLock, type PausingDuty } from '#model/rules/lockRules.ts';
-import { readPauseReason } from '../../../../agent/duties/ground/view/operationLock.ts';
+import { readPauseReason } from '../../../../agent/duties/runtime/view/operationLock.ts';
 
 const nowMs = 1_000_000;
 const free: LockRecord = { cluster: 'etcd', item: 'lock', token: 7 };

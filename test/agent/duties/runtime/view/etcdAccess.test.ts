@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { etcdOverHttp } from '../../../../../agent/duties/ground/view/etcdAccess.ts';
-import type { Peer } from '../../../../../agent/duties/ground/view/peers.ts';
+import { etcdOverHttp } from '../../../../../agent/duties/runtime/view/etcdAccess.ts';
+import type { Peer } from '../../../../../agent/duties/runtime/view/peers.ts';
 import { partly } from '../../../../partly.ts';
 import { startEtcdStub } from '../../../etcdStub.ts';
 

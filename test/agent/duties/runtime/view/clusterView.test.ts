@@ -1,8 +1,8 @@
 import { describe, expect, test } from '@jest/globals';
 import { type AutoScalingGroup, type Ec2Instance, NoSuchGroup } from '../../../../../agent/clients/aws/group.ts';
 import type { ListedMember } from '../../../../../agent/clients/etcd/etcdClient.ts';
-import { isAlone } from '../../../../../agent/duties/ground/view/clusterView.ts';
-import type { Peer } from '../../../../../agent/duties/ground/view/peers.ts';
+import { isAlone } from '../../../../../agent/duties/runtime/view/clusterView.ts';
+import type { Peer } from '../../../../../agent/duties/runtime/view/peers.ts';
 import { inOrder } from '../../trace.ts';
 import { type Facts, ids, listed, old, ours, running, surroundings } from '../../viewedCluster.ts';
 

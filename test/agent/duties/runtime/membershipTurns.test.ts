@@ -3,7 +3,7 @@ import { beforeEach, describe, expect, jest, test } from '@jest/globals';
 import type { MembershipTurn } from '#model/record/record.ts';
 import type { ClusterRecord } from '../../../../agent/clients/aws/record.ts';
 import { EtcdRefusal } from '../../../../agent/clients/etcd/etcdMembership.ts';
-import { createMembershipTurns, type TurnInHand } from '../../../../agent/duties/ground/membershipTurns.ts';
+import { createMembershipTurns, type TurnInHand } from '../../../../agent/duties/runtime/membershipTurns.ts';
 import { partly } from '../../../partly.ts';
 import { contextWith } from '../context.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { createReports } from '../../../../agent/duties/ground/reports.ts';
-import { reportingWait } from '../../../../agent/duties/ground/runner.ts';
+import { createReports } from '../../../../agent/duties/runtime/reports.ts';
+import { reportingWait } from '../../../../agent/duties/runtime/runner.ts';
 import { deferred } from '../../../../agent/host/deferred.ts';
 import { useTimersWithSleep } from '../../../fakes/time.ts';
 import { contextWith } from '../context.ts';

@@ -3,8 +3,8 @@
 import { describe, expect, jest, test } from '@jest/globals';
 import type { AutoScalingGroup, Ec2Instance, Instances } from '../../../../../agent/clients/aws/group.ts';
 import type { ClusterRecord } from '../../../../../agent/clients/aws/record.ts';
-import { createMemberPlaces } from '../../../../../agent/duties/ground/view/memberPlaces.ts';
-import type { RegionView } from '../../../../../agent/duties/ground/view/regionViews.ts';
+import { createMemberPlaces } from '../../../../../agent/duties/runtime/view/memberPlaces.ts';
+import type { RegionView } from '../../../../../agent/duties/runtime/view/regionViews.ts';
 import { partly } from '../../../../partly.ts';
 
 const [home, away] = ['eu-west-1', 'eu-central-1'];

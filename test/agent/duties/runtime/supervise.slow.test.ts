@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
 import { createEtcdClient } from '../../../../agent/clients/etcd/etcdClient.ts';
-import { createSupervisor, type Supervisor } from '../../../../agent/duties/ground/supervise.ts';
+import { createSupervisor, type Supervisor } from '../../../../agent/duties/runtime/supervise.ts';
 import type { EtcdCommand } from '../../../../agent/host/etcdProcess.ts';
 import { endProcess, readPidFile, readStartTime } from '../../../../agent/host/processes.ts';
 import { supervisedChild } from '../../../../agent/host/supervisedChild.ts';

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, test } from '@jest/globals';
-import { choosePeerForChanges, type Peer, queryPeers } from '../../../../../agent/duties/ground/view/peers.ts';
+import { choosePeerForChanges, type Peer, queryPeers } from '../../../../../agent/duties/runtime/view/peers.ts';
 import { deadlines } from '../../../../fakes/time.ts';
 import { onTestFinished } from '../../../../jest/lifecycle.ts';
 import { partly } from '../../../../partly.ts';

@@ -5,7 +5,7 @@
 import { fail } from 'node:assert';
 import { expect, test } from '@jest/globals';
 import { NoSuchGroup } from '../../../../../agent/clients/aws/group.ts';
-import { createStackDeletion } from '../../../../../agent/duties/ground/view/stackDeletion.ts';
+import { createStackDeletion } from '../../../../../agent/duties/runtime/view/stackDeletion.ts';
 import { awsAnswering, contextWith } from '../../context.ts';
 
 const stackId = 'arn:aws:cloudformation:eu-west-1:1:stack/etcd-etcd/x';

@@ -1,6 +1,6 @@
 /** The crashes that the supervisor reports, across restarts of the agent. */
 import { expect, test } from '@jest/globals';
-import { createCrashLog } from '../../../../agent/duties/ground/crashLog.ts';
+import { createCrashLog } from '../../../../agent/duties/runtime/crashLog.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';
 import { markersOnRoot } from '../../../../agent/host/markers.ts';
 import { resultAfter } from '../../../fakes/time.ts';

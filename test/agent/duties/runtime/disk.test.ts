@@ -5,9 +5,9 @@ import { existsSync, mkdirSync, readdirSync, rmSync, statSync, symlinkSync, writ
 import { basename, join } from 'node:path';
 import { expect, jest, test } from '@jest/globals';
 import type { MemberSpec } from '#model/process/arguments.ts';
-import { createDisk } from '../../../../agent/duties/ground/disk.ts';
-import { createMemberNotes } from '../../../../agent/duties/ground/memberNotes.ts';
-import { createProgressNoting } from '../../../../agent/duties/ground/progress.ts';
+import { createDisk } from '../../../../agent/duties/runtime/disk.ts';
+import { createMemberNotes } from '../../../../agent/duties/runtime/memberNotes.ts';
+import { createProgressNoting } from '../../../../agent/duties/runtime/progress.ts';
 import { layoutBelow } from '../../../../agent/host/layout.ts';
 import type { FailedSwap } from '../../../../agent/host/markers.ts';
 import { newFolder } from '../../../folders.ts';

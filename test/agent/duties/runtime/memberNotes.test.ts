@@ -2,7 +2,7 @@
 import fs from 'node:fs';
 import { join } from 'node:path';
 import { expect, jest, test } from '@jest/globals';
-import { createMemberNotes } from '../../../../agent/duties/ground/memberNotes.ts';
+import { createMemberNotes } from '../../../../agent/duties/runtime/memberNotes.ts';
 import { replace } from '../../../fakes/builtins.ts';
 import { newFolder } from '../../../folders.ts';
 import { createTrace } from '../trace.ts';

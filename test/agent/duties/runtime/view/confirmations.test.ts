@@ -4,7 +4,7 @@ import {
   confirmMs,
   createConfirmations,
   forgottenMs,
-} from '../../../../../agent/duties/ground/view/confirmations.ts';
+} from '../../../../../agent/duties/runtime/view/confirmations.ts';
 
 let nowMs: number;
 let confirmations: Confirmations;

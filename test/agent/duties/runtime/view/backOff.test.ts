@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import { AwsCallError } from '../../../../../agent/clients/aws/awsErrors.ts';
 import type { Instances } from '../../../../../agent/clients/aws/group.ts';
-import { withBackOff } from '../../../../../agent/duties/ground/view/backOff.ts';
+import { withBackOff } from '../../../../../agent/duties/runtime/view/backOff.ts';
 import { partly } from '../../../../partly.ts';
 
 const throttled = new AwsCallError('RequestLimitExceeded', 'Request limit exceeded.');

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { Ec2Instance, Instances } from '../../../../../agent/clients/aws/group.ts';
-import { createOtherMembers } from '../../../../../agent/duties/ground/view/otherMembers.ts';
-import { shareRegions } from '../../../../../agent/duties/ground/view/shareRegions.ts';
+import { createOtherMembers } from '../../../../../agent/duties/runtime/view/otherMembers.ts';
+import { shareRegions } from '../../../../../agent/duties/runtime/view/shareRegions.ts';
 import { contextWith } from '../../context.ts';
 
 const identity = { instanceId: 'i-1', cluster: 'test', region: 'eu-west-1' };

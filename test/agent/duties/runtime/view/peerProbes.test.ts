@@ -1,7 +1,7 @@
 /** What an agent reports about the peer ports, from the answers to its probes. */
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
-import type { ClusterView } from '../../../../../agent/duties/ground/view/clusterView.ts';
-import { createPeerProbes, type ProbeSources } from '../../../../../agent/duties/ground/view/peerProbes.ts';
+import type { ClusterView } from '../../../../../agent/duties/runtime/view/clusterView.ts';
+import { createPeerProbes, type ProbeSources } from '../../../../../agent/duties/runtime/view/peerProbes.ts';
 import { partly } from '../../../../partly.ts';
 import { knownMember } from '../../../model/members.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals';
 import { type AutoScalingGroup, NoSuchGroup } from '../../../../../agent/clients/aws/group.ts';
-import { createRegionViews, listRegions } from '../../../../../agent/duties/ground/view/regionViews.ts';
+import { createRegionViews, listRegions } from '../../../../../agent/duties/runtime/view/regionViews.ts';
 import { partly } from '../../../../partly.ts';
 import { contextWith } from '../../context.ts';
 import { inOrder } from '../../trace.ts';

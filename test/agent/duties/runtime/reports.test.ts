@@ -1,5 +1,5 @@
 import { expect, jest, test } from '@jest/globals';
-import { createReports } from '../../../../agent/duties/ground/reports.ts';
+import { createReports } from '../../../../agent/duties/runtime/reports.ts';
 import { onTestFinished } from '../../../jest/lifecycle.ts';
 
 const problem = { text: 'the targets are not up to date', heading: 'load-balancer' } as const;

@@ -5,7 +5,7 @@ import { EventEmitter } from 'node:events';
 import tls from 'node:tls';
 import { expect, test } from '@jest/globals';
 import { presentToEtcd } from '../../../../../agent/clients/etcd/etcdHttp.ts';
-import { judge, observe } from '../../../../../agent/duties/ground/view/observe.ts';
+import { judge, observe } from '../../../../../agent/duties/runtime/view/observe.ts';
 import { replace } from '../../../../fakes/builtins.ts';
 import { answerRequests } from '../../../../fakes/http.ts';
 import { onTestFinished } from '../../../../jest/lifecycle.ts';

@@ -1,8 +1,8 @@
 /** A supervisor of a fake process, with fake timers. */
 
 import { jest } from '@jest/globals';
-import type { AgentContext } from '../../../../agent/duties/ground/context.ts';
-import { createSupervisor, type Supervised } from '../../../../agent/duties/ground/supervise.ts';
+import type { AgentContext } from '../../../../agent/duties/runtime/context.ts';
+import { createSupervisor, type Supervised } from '../../../../agent/duties/runtime/supervise.ts';
 import type { EtcdCommand, EtcdExitReport } from '../../../../agent/host/etcdProcess.ts';
 import { areTimersFake, useTimersWithSleep } from '../../../fakes/time.ts';
 import type { Partly } from '../../../partly.ts';

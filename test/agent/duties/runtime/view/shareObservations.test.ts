@@ -1,8 +1,8 @@
 import { fail } from 'node:assert';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeEach, describe, expect, jest, test } from '@jest/globals';
-import type { Observation } from '../../../../../agent/duties/ground/view/observe.ts';
-import { shareObservations } from '../../../../../agent/duties/ground/view/shareObservations.ts';
+import type { Observation } from '../../../../../agent/duties/runtime/view/observe.ts';
+import { shareObservations } from '../../../../../agent/duties/runtime/view/shareObservations.ts';
 import { systemClock } from '../../../../../agent/host/clock.ts';
 import { resultAfter, useTimersWithSleep } from '../../../../fakes/time.ts';
 
