@@ -22,6 +22,8 @@ const pure = 'agent/model/';
 /** The files of `agent/storage/` that only parse bytes, which the model needs too. */
 const parsers = 'agent/storage/(protobuf/|crc32c|wal/(records|entries))';
 const decisions = /^tasks\/\w+\/decide\//;
+/** The files that declare tasks. Every layer of `tasks/` may import their types. */
+const declarations = 'tasks/(\\w+/tasks|sharedTasks|operations|permissions)\\.ts';
 const within = (...parts: string[]) => new RegExp(`^(${parts.join('|')})`);
 /** The first matching rule applies. */
 const rules: readonly Rule[] = [
@@ -47,21 +49,14 @@ const rules: readonly Rule[] = [
   { who: /^agent\//, may: within('agent/', 'node:', 'valibot$') },
   {
     who: decisions,
-    may: within(
-      pure,
-      'tasks/(input|\\w+/decide)/',
-      'tasks/(\\w+/)?(tasks|operations).ts',
-      'agent/protocol',
-      'valibot$',
-    ),
+    may: within(pure, 'tasks/(input|\\w+/decide)/', 'tasks/aws/', declarations, 'agent/protocol', 'valibot$'),
   },
   { who: /^tasks\/input\//, may: within(pure, 'tasks/input/', 'valibot$', 'fastest-levenshtein$') },
   {
     who: /^tasks\/aws\//,
     may: within(
       pure,
-      'tasks/(aws|input|shared)/',
-      'tasks/\\w+/decide/',
+      'tasks/(aws|input)/',
       'agent/(protocol|host/errors|clients/officialReleases)',
       '@aws-sdk/',
       'node:(crypto|https|stream)',
@@ -120,10 +115,23 @@ const dutyRooms = [
     'runtime',
   ].map((subject) => within(`agent/duties/${subject}/`)),
 ];
-/** Allowed sources of type-only imports: decisions use the types of the tasks. */
+const operations =
+  'tasks/(adoption|bootstrap|certificates|deploy|drill|events|maintenance|recovery|regions|rotation|tls|upgrade)';
+/** The same for `tasks/`. Operations may import each other. */
+const taskRooms = [
+  within(`${operations}/(?!decide/)`, 'tasks/\\w+\\.ts$'),
+  within('tasks/steps/'),
+  within('tasks/halts/'),
+  within(`${operations}/decide/`),
+  ...['advice', 'cluster', 'lock', 'executions', 'aws', 'input'].map((subject) => within(`tasks/${subject}/`)),
+];
+/** The same for `status`, whose facts flow upwards. */
+const statusRooms = ['command\\.ts', 'print/', 'read/', 'verdict/', 'warnings/', 'problems/', 'facts\\.ts'].map(
+  (part) => within(`infra/cli/status/${part}`),
+);
+/** Allowed sources of type-only imports: decisions use the types of the tasks, and of the results of AWS. */
 const typesOnly: readonly (readonly [who: RegExp, from: RegExp])[] = [
-  [decisions, /^(tasks\/(\w+\/)?(tasks|operations)\.ts|agent\/protocol)/],
-  [/^tasks\/aws\//, decisions],
+  [decisions, within(declarations, 'tasks/aws/', 'agent/protocol')],
   [/^agent\/(host|clients)\//, /^agent\/storage\/dataArchive/],
 ];
 
@@ -165,10 +173,13 @@ describe('imports', () => {
   test.each([
     ['infra/', infraRooms],
     ['agent/duties/', dutyRooms],
+    ['tasks/', taskRooms],
+    ['infra/cli/status/', statusRooms],
   ])('inside %s never run back up', (folder, rooms) => {
     const floorOf = (file: string) => rooms.findIndex((room) => room.test(file));
     expect(code.filter((file) => file.startsWith(folder) && floorOf(file) < 0)).toEqual([]);
-    const upward = imports.filter(
+    const ofCode = imports.filter(({ from, typeOnly }) => !(typeOnly && within(declarations).test(from)));
+    const upward = ofCode.filter(
       ({ file, from }) => file.startsWith(folder) && from.startsWith(folder) && floorOf(from) < floorOf(file),
     );
     expect(upward.map(({ file, from }) => `${file} imports ${from}`)).toEqual([]);
