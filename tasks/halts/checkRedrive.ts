@@ -1,4 +1,4 @@
-/** The checks of a redriven execution. decide/redrive.ts has the rule. */
+/** The checks of a redriven execution. executions/decide/redriveRules.ts has the rule. */
 
 import { oldestUpdatable } from '#model/record/agentRelease.ts';
 import { Fault } from '#model/reports/faults.ts';

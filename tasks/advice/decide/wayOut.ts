@@ -1,4 +1,7 @@
-/** A way out of a halt, and its words. waysOut.ts chooses them. The page's browser also uses this file. Pure. */
+/**
+ * A way out of a halt, and its words. halts/decide/chooseWays.ts chooses them. The page's browser also uses this file.
+ * Pure.
+ */
 
 import type { ArchiveRecord } from '#model/formats/archive.ts';
 import type { AdoptionPhase } from '#model/record/adoption.ts';
@@ -28,7 +31,7 @@ export interface Remainder {
   readonly crowdedRegion?: string;
 }
 
-/** The far regions that do not answer, in the order of the settings (silence.ts). */
+/** The far regions that do not answer, in the order of the settings (waysWithoutRegion.ts). */
 export interface Silence extends Remainder {
   readonly regions: readonly string[];
 }
