@@ -49,8 +49,11 @@ export function seemsQuorumLost(reports: readonly MemberReport[]): boolean {
   return reports.some(({ description }) => description === null) && listLeaderless(reports).length > 0;
 }
 
-const advice = 'Run status: it says whether the members can return, or the cluster needs RecoverCluster';
+const noQuorum = 'the cluster has no quorum: ';
 
-export const describeLostQuorum = (why: string): string => `the cluster has no quorum: ${why}. ${advice}`;
+export function describeLostQuorum(why: string): string {
+  return `${noQuorum}${why}. Run status: it says whether the members can return, or the cluster needs RecoverCluster`;
+}
 
-export const namesLostQuorum = (cause: string): boolean => cause.includes(advice);
+/** Step Functions passes a failure from one state to the next only as its name and this text. */
+export const namesLostQuorum = (cause: string): boolean => cause.includes(noQuorum);
