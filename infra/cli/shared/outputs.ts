@@ -85,7 +85,7 @@ export function explained(error: Error, location: ClusterLocation): Error {
     );
   if (classifyFailedCall(error) !== 'unreachable') return error;
   return new Error(
-    `the local AWS does not answer: ${error.message}. If you took the home region away, the page still shows the members, and has the button Bring back`,
+    `the local AWS does not answer: ${error.message}. If you took the home region away, the page still shows the members, and has the button End outage`,
   );
 }
 

@@ -69,7 +69,7 @@ async function showRegion(outputs: Outputs, isHomeSilent: boolean, { json, verbo
 }
 
 function withSilentHome(judged: RegionStatus): RegionStatus {
-  const text = `the home region ${judged.homeRegion} does not answer, so no operation can start. If you took it away, the page has the button Bring back`;
+  const text = `the home region ${judged.homeRegion} does not answer, so no operation can start. If you took it away, the page has the button End outage`;
   return { ...judged, ok: false, problems: [...judged.problems, { text, heading: homeSilentHeading }] };
 }
 

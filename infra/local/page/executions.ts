@@ -110,7 +110,7 @@ function summary(execution: AwsExecution, events: readonly HistoryEvent[]): Exec
     stateMachineArn: execution.stateMachineArn ?? '',
     name: execution.name ?? '',
     ...request,
-    ...(layouts !== null && { title: `${request.title} from ${layouts}` }),
+    ...(layouts !== null && { title: `${request.title} from ${layouts} members per region` }),
     ...describeEnd(execution, events),
     status: execution.status ?? 'UNKNOWN',
     startDate: execution.startDate?.toISOString() ?? null,

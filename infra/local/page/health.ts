@@ -28,7 +28,7 @@ export function withClientCuts(upkeep: UpkeepView, members: readonly MemberView[
   };
   const cutOff = members.filter(isCutOff).map(({ instanceId }) => instanceId);
   if (cutOff.length === 0) return upkeep;
-  const text = `the clients on this machine cannot reach ${cutOff.join(', ')}, because a link is cut. Restore that link`;
+  const text = `the clients on this machine cannot reach ${cutOff.join(', ')}, because a link is cut. Reconnect that link`;
   return {
     ...upkeep,
     serves: cutOff.length === members.length ? false : upkeep.serves,

@@ -43,7 +43,7 @@ function listMembers(
       const isNamed = unfinished.status === 'running' && doing !== anyMemberUpgrade;
       return { ...step, ...unfinished, phase: (isNamed && doing) || undefined };
     }
-    const phase = newMember === null ? `Done, down for ${durationText(downMs ?? 0)}` : `Replaced by ${newMember}`;
+    const phase = newMember === null ? `Done, was down for ${durationText(downMs ?? 0)}` : `Replaced by ${newMember}`;
     return { ...step, status: 'succeeded', phase };
   });
   const known = hop.members.flatMap(({ member, newMember }) => [member, newMember]);

@@ -11,6 +11,7 @@ import { problemsOfAgents } from '../../cli/status/problems/agentProblems.ts';
 import { problemsOf } from '../../cli/status/problems/findProblems.ts';
 import { findWaysOut } from '../../cli/status/problems/haltedOperation.ts';
 import { describeService } from '../../cli/status/verdict/clientService.ts';
+import { findRunningDirection } from '../../cli/status/verdict/summarizeStatus.ts';
 import { signsOfChange } from '../../cli/status/verdict/verdict.ts';
 import { warningsOf } from '../../cli/status/warnings/findWarnings.ts';
 import { describeWithheld, listPauses } from '../../cli/status/warnings/interventions.ts';
@@ -32,6 +33,7 @@ export function upkeepView(facts: StatusFacts, status: string | null, backups: r
   const waysWithoutLock = facts.lock?.holder === undefined ? findWaysOut(facts) : [];
   const { serves, voters } = describeService(facts);
   const problems = problemsOf(facts);
+  const direction = findRunningDirection(facts);
   // Programs cannot resolve the names of a local cluster, so nothing advises to advertise them.
   const { advertiseNames: _, ...withoutSetting } = facts;
   const problem = problems.find(({ heading }) => !signsOfChange.includes(heading))?.text;
@@ -45,6 +47,7 @@ export function upkeepView(facts: StatusFacts, status: string | null, backups: r
     ...(waysWithoutLock.length > 0 && { waysWithoutLock }),
     ...(alarms?.unread.length === 0 && { alarms: alarms.on }),
     ...(activity && { activity }),
+    ...(direction && { direction }),
     ...(wait && { wait }),
     ...(paused.length > 0 && { paused }),
     ...(awaitsAdoption(facts) && { awaitsAdoption: true }),

@@ -4,6 +4,7 @@ import type { AlarmHalt } from '#model/record/alarmGate.ts';
 import type { OperationStep } from '#model/record/record.ts';
 import type { Problem } from '#model/reports/problems.ts';
 import type { WayOut } from '../../../tasks/advice/decide/wayOut.ts';
+import type { Direction } from '../../../tasks/upgrade/decide/direction.ts';
 import type { ClusterAlarm } from '../../cli/shared/clusterAlarm.ts';
 import type { Outcome, Plan } from '../../cli/shared/form.ts';
 import type { Activity, OperationWait, Warning } from '../../cli/status/facts.ts';
@@ -195,6 +196,7 @@ export interface UpkeepView extends Pick<Service, 'serves' | 'voters'> {
   readonly drained?: string;
   /** Of the running holder of the lock, as in `etcd-appliance status`. */
   readonly activity?: Activity;
+  readonly direction?: Direction;
   readonly wait?: OperationWait;
   /** Absent if no round trip was ever measured. The round trip is 0 after the return to one region. */
   readonly timing?: { readonly roundTripMs: number; readonly electionTimeoutMs: number };

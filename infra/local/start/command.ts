@@ -191,7 +191,7 @@ async function printEndpoints(
 
 function suggestOutage(localAws: LocalAws): void {
   if (localAws.regions().length > 1 && isForPerson())
-    print('To try the loss of a region, press "Take away" on the page.');
+    print('To try the loss of a region, press "Simulate outage" on the page.');
 }
 
 /** Returns null if ClusterBootstrap has failed. The page then shows its execution, and can start it again. */

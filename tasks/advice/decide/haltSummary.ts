@@ -80,7 +80,7 @@ export const replacesLostMembers = (lock: Allowances): boolean => Boolean(lock.a
 
 /** Returns what the lock of an execution that has ended pauses (agent/model/rules/lockRules.ts). */
 export function describeHeldLock(lock: Allowances): string {
-  if (lock.allowsRepairs) return 'no other operation starts, but the agents replace a lost member';
+  if (lock.allowsRepairs) return 'no other operation starts, but the agents would replace a member if one were lost';
   const paused = lock.allowsJoining ? 'the agents remove no dead member' : 'no lost member is replaced';
   return `${paused}, and no other operation starts`;
 }

@@ -66,6 +66,7 @@ testWithBrowser('an upgrade is started and stopped with the keyboard alone, and 
   // The lock has a new token, so the step of the stopped upgrade changes nothing.
   atSecond.release();
   await see('rollback', {
+    well: /A rollback is running/,
     member: /It is member/,
     running: new RegExp(`Rollback.*${newer} → ${older} In progress`),
     toDo: /^No/,
@@ -75,7 +76,7 @@ testWithBrowser('an upgrade is started and stopped with the keyboard alone, and 
   await button(page, 'History').click();
   await page.getByRole('link', { name: new RegExp(`^Change etcd to ${newer}`) }).click();
   await expectAnswers(page, { running: /Stopped here/ });
-  expect(await button(page, 'Redrive').count()).toBe(0);
+  expect(await button(page, 'Redrive (continue)').count()).toBe(0);
   expect(faults).toEqual([]);
 });
 
@@ -103,22 +104,25 @@ testWithBrowser('a cluster moves into a third region, and then loses a link, tha
 
   await button(page, new RegExp(`Link between ${second} and ${third}`)).click();
   await button(page, 'Cut both directions').click();
-  await see('broken-link', { well: /clients are served/, toDo: /^Perhaps/ });
-  await button(page, 'Restore').click();
+  await see('broken-link', { well: /clients are served.*Broken link/, toDo: /^Perhaps/ });
+  await button(page, 'Reconnect').click();
   await expectAnswers(page, idle);
 
-  await button(inRegion(third), 'Take away').dblclick();
+  await button(inRegion(third), 'Simulate outage').dblclick();
   await page.getByRole('list', { name: 'Ways out' }).waitFor();
   await see('region-away', { well: /Degraded: clients are served, 2 of 3/ });
   expect(await page.locator('.ways .primary').count()).toBe(0);
-  await button(inRegion(third), 'Bring back').click();
+  await button(inRegion(third), 'End outage').click();
   await expectAnswers(page, idle);
 
-  await button(inRegion(home), 'Take away').click();
+  await button(inRegion(home), 'Simulate outage').click();
   await page.locator(`.region:not(.away) .member`, { hasText: 'leader' }).waitFor();
-  await see('home-away', { well: /Degraded: clients are served, 2 of 3/, toDo: new RegExp(`Bring ${home} back`) });
+  await see('home-away', {
+    well: /Degraded: clients are served, 2 of 3/,
+    toDo: new RegExp(`End the simulated outage of ${home}`),
+  });
   expect(await button(page, 'New operation').count()).toBe(0);
-  await button(inRegion(home), 'Bring back').click();
+  await button(inRegion(home), 'End outage').click();
   await expectAnswers(page, { well: /3 of 3/ });
   expect(faults).toEqual([]);
 });

@@ -64,7 +64,7 @@ testWithBrowser('the page and the console show what is true at each point of an 
 
   await frozen.end();
   await settled(cluster, 3);
-  await page.getByRole('button', { name: 'Redrive', exact: true }).click();
+  await page.getByRole('button', { name: 'Redrive (continue)', exact: true }).click();
   await page.getByRole('button', { name: 'Stop…' }).click();
   await page.locator('.state.running[aria-label^="Pause before the next member"]').waitFor();
   await page.getByRole('button', { name: 'Stop it' }).click();
@@ -76,7 +76,7 @@ testWithBrowser('the page and the console show what is true at each point of an 
   });
   await shoot('stopped');
 
-  await page.getByRole('button', { name: 'Redrive', exact: true }).click();
+  await page.getByRole('button', { name: 'Redrive (continue)', exact: true }).click();
   await state('Cluster upgraded: succeeded').waitFor();
   await state('Upgrade halted with the lock held: failed, but continued').waitFor();
   await state('Plan again: succeeded').waitFor();

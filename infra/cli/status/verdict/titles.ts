@@ -31,7 +31,7 @@ const warningTitles: Readonly<Record<string, string>> = {
   'docs/certificates.md#replacing-the-authority': 'CA rotation unfinished',
   'docs/database.md#comparisons': 'Data comparisons are costly',
   'docs/database.md#memory': 'Memory not tuned',
-  'docs/maintenance.md#actions-in-the-ec2-console': 'Instances not as intended',
+  'docs/maintenance.md#actions-in-the-ec2-console': 'Unused or unhealthy instance',
   'docs/sizing.md': 'Large backups',
   'docs/users.md#after-auth-was-off': 'Users to review',
   'docs/users.md#limits': 'Limits of auth',

@@ -2,8 +2,10 @@
 
 import type { Heading } from '#model/reports/headings.ts';
 import type { Problem } from '#model/reports/problems.ts';
+import type { Direction } from '../../../../tasks/upgrade/decide/direction.ts';
 import { countText } from '../../shared/text.ts';
-import { titleOfProblem } from './titles.ts';
+import type { Warning } from '../facts.ts';
+import { titleOfProblem, titleOfWarning } from './titles.ts';
 
 export interface Verdict {
   /** `healthy` exactly if clients are served and there is no problem. */
@@ -20,9 +22,11 @@ export interface VerdictFacts {
   readonly voters: readonly { readonly state: string }[];
   /** The most urgent first. */
   readonly problems: readonly Problem[];
-  readonly warnings?: readonly unknown[];
+  readonly warnings?: readonly Warning[];
   /** The purpose of the lock, while its holder runs. */
   readonly operation?: string | undefined;
+  /** Of that operation, if it changes the release. */
+  readonly direction?: Direction | undefined;
   /** Whether the instances wait for their first adoption. */
   readonly awaitsAdoption?: boolean;
 }
@@ -51,8 +55,7 @@ export const signsOfChange: readonly Heading[] = [
 
 export function judgeVerdict(facts: VerdictFacts): Verdict {
   const level = judgeLevel(facts);
-  const running = facts.operation === undefined ? [] : [`${facts.operation} is running`];
-  const sentences = [describeServing(facts), ...running, describeFindings(facts)];
+  const sentences = [describeServing(facts), ...describeOperation(facts), describeFindings(facts)];
   return { level, word: words[level], text: `${sentences.join('. ')}.` };
 }
 
@@ -83,9 +86,17 @@ function describeServing({ serves, voters, awaitsAdoption }: VerdictFacts): stri
   return `${serving}, ${count('up')} of ${countText(voters.length, 'voter')} up${unknown}`;
 }
 
+/** RollingUpgrade also goes back, which its name hides. */
+function describeOperation({ operation, direction = 'upgrade' }: VerdictFacts): readonly string[] {
+  if (operation === undefined) return [];
+  return [`${direction === 'upgrade' ? operation : `A ${direction}`} is running`];
+}
+
 function describeFindings({ problems, warnings = [] }: VerdictFacts): string {
   const [first, ...others] = problems;
   const more = others.length === 0 ? '' : `, and ${countText(others.length, 'more problem')}`;
   if (first !== undefined) return `${titleOfProblem(first)}${more}`;
-  return warnings.length === 0 ? 'No problems' : `No problems, ${countText(warnings.length, 'warning')}`;
+  const [warning, ...further] = warnings;
+  if (warning === undefined) return 'No problems';
+  return `No problems. Warning: ${titleOfWarning(warning)}${further.length === 0 ? '' : `, and ${further.length} more`}`;
 }

@@ -70,7 +70,9 @@ function chooseAdvice(view: MembersView, executions: readonly ExecutionSummary[]
   const statusCommand = formatCommand('status', upkeep);
   const runs = (machine: string): boolean => findNewest(machine, executions)?.status === 'RUNNING';
   if (upkeep.awayHome)
-    return yes(`Bring ${upkeep.awayHome} back. Until then, no operation starts, and nothing is repaired or archived.`);
+    return yes(
+      `End the simulated outage of ${upkeep.awayHome}. Until then, no operation starts, and nothing is repaired or archived.`,
+    );
   if (runs('RecoverCluster')) return notNow('Clients fail until the new cluster serves.');
   if (isKept(held)) return yes(adviseOnHalt(held, view));
   if (upkeep.waysWithoutLock) return adviseOnWays(upkeep.waysWithoutLock, view);

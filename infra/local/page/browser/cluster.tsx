@@ -43,7 +43,7 @@ export function Cluster({ view, links, executions, mayChange }: Props) {
         <div class="buttons">
           {mayChange && (
             <Button kind="small" act={() => setDialog('cut')}>
-              Cut a link…
+              Simulate a cut…
             </Button>
           )}
           <Button kind="small" act={() => setDialog('members')}>
@@ -76,7 +76,7 @@ export function Cluster({ view, links, executions, mayChange }: Props) {
         </Dialog>
       )}
       {dialog === 'cut' && (
-        <Dialog title="Cut a link" close={close}>
+        <Dialog title="Simulate a cut" close={close}>
           <CutForm regions={regions} members={view.members} done={close} />
         </Dialog>
       )}

@@ -21,11 +21,11 @@ export function Cuts({ view, links: { links }, mayChange }: Props) {
       {cuts.map((ways) => (
         <li key={describe(ways)}>
           <p>
-            <strong>Cut:</strong> <Sentence text={describe(ways)} />
+            <strong>Simulated cut:</strong> <Sentence text={describe(ways)} />
           </p>
           {mayChange && (
             <Button kind="small" act={() => setLinks(ways, { cut: false })}>
-              Restore
+              Reconnect
             </Button>
           )}
         </li>

@@ -44,14 +44,16 @@ export function RegionLink({ ends, view, links: { regions, links }, mayChange }:
       </Button>
       {isOpen && (
         <Dialog title={title} close={close}>
-          <p class="quiet">The picture shows the round trip, which is the sum of both delays.</p>
+          <p class="quiet">
+            Delays and cuts are simulated. The picture shows the round trip, which is the sum of both delays.
+          </p>
           {ways.map((link) => (
             <Direction key={link.from} link={link} mayChange={mayChange} />
           ))}
           {mayChange && (
             <div class="buttons end">
               <Button kind={isCut ? '' : 'danger'} act={() => setLinks(ways, { cut: !isCut }).then(close)}>
-                {isCut ? 'Restore the link' : 'Cut both directions'}
+                {isCut ? 'Reconnect both directions' : 'Cut both directions'}
               </Button>
             </div>
           )}
@@ -70,7 +72,9 @@ function Direction({ link, mayChange }: { link: Link; mayChange: boolean }) {
       <div class="fields">
         <Milliseconds link={link} field="delayMs" label="Delay" />
         <Milliseconds link={link} field="jitterMs" label="Jitter" />
-        {mayChange && <Button act={() => setLinks([link], { cut: !link.cut })}>{link.cut ? 'Restore' : 'Cut'}</Button>}
+        {mayChange && (
+          <Button act={() => setLinks([link], { cut: !link.cut })}>{link.cut ? 'Reconnect' : 'Cut'}</Button>
+        )}
       </div>
     </fieldset>
   );

@@ -88,7 +88,9 @@ function Summary({ view, path, mayChange, held, runs }: SummaryProps) {
           <Duration beganAtMs={Date.parse(startDate ?? '')} endedAtMs={stopDate ? Date.parse(stopDate) : undefined} />
         </p>
         {mayChange && isRunning && <Stop key={path} path={path} leaves={sayWhatStopLeaves(view, held)} />}
-        {mayChange && canRedrive(view, held) && <Button act={() => postJson(`${path}/redrive`, {})}>Redrive</Button>}
+        {mayChange && canRedrive(view, held) && (
+          <Button act={() => postJson(`${path}/redrive`, {})}>Redrive (continue)</Button>
+        )}
       </div>
       <p class={isRepeated ? 'unseen' : undefined} role="status" aria-label="Execution status">
         <Sentence text={line} />

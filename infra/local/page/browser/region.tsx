@@ -41,7 +41,7 @@ export function Region({ region, at, nodes, isAway, view, links, mayChange, show
           kind={isAway ? 'small' : 'small plain'}
           act={() => setLinks([{ from: region, to: world }], { cut: !isAway })}
         >
-          {isAway ? 'Bring back' : 'Take away'}
+          {isAway ? 'End outage' : 'Simulate outage'}
         </Button>
       )}
       {nodes.length === 0 && <p class="quiet">No members</p>}

@@ -34,7 +34,7 @@ function Way({ way, isBest, upkeep, wish }: Props & { way: WayOut; isBest: boole
     const isSafe = !way.isFinal && ['resume', 'back'].includes(way.kind);
     return (
       <Button kind={isBest && isSafe ? 'primary' : ''} act={() => wish({ way })}>
-        {goal}…{way.isFinal && <small class="fault"> Once started, it cannot be undone.</small>}
+        {goal}…{way.isFinal && <small class="fault"> Shows a plan first. Only the step itself cannot be undone.</small>}
       </Button>
     );
   }

@@ -149,7 +149,7 @@ type Lock = UpkeepView['lock'];
 export function lockWords(lock: Lock): { readonly status: StateStatus; readonly word: string } {
   if (lock === null) return { status: 'aborted', word: 'not known' };
   if (lock.held === null) return { status: 'succeeded', word: 'free' };
-  return isKept(lock.held) ? { status: 'failed', word: 'kept' } : { status: 'running', word: 'held' };
+  return isKept(lock.held) ? { status: 'failed', word: 'still held' } : { status: 'running', word: 'held' };
 }
 
 /** Returns what to do about a lock whose execution has ended; empty for other locks. */

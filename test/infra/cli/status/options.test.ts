@@ -95,7 +95,7 @@ describe('the command', () => {
     const running = promisify(execFile)(process.execPath, ['infra/cli/main.ts', 'status', '--data', folder]);
     await expect(running.finally(() => server.close())).rejects.toMatchObject({
       code: 1,
-      stderr: expect.stringContaining('Bring back'),
+      stderr: expect.stringContaining('End outage'),
     });
   });
 

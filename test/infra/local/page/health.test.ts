@@ -1,14 +1,16 @@
 /** The page shows the verdict of `status`. */
 import { expect, test } from '@jest/globals';
+import type { UpgradeRecord } from '#model/record/record.ts';
 import type { Description } from '../../../../agent/protocol.ts';
 import type { GroupFacts, StatusFacts } from '../../../../infra/cli/status/facts.ts';
 import { problemsOf } from '../../../../infra/cli/status/problems/findProblems.ts';
 import { verdictOf } from '../../../../infra/cli/status/verdict/summarizeStatus.ts';
 import { sayWhatToDo } from '../../../../infra/local/page/browser/answers.ts';
 import { sayWhichMember } from '../../../../infra/local/page/browser/changedMember.ts';
+import { listNodes } from '../../../../infra/local/page/browser/nodes.ts';
 import { clusterHealth, withClientCuts } from '../../../../infra/local/page/health.ts';
 import { restartsAfterDrain } from '../../../../infra/local/page/hosts.ts';
-import { upkeepWithoutStatus } from '../../../../infra/local/page/upkeep.ts';
+import { upkeepView, upkeepWithoutStatus } from '../../../../infra/local/page/upkeep.ts';
 import { partly } from '../../../partly.ts';
 import { agent, healthy, instance } from '../../cli/status/healthy.ts';
 import { showOnPage } from './statusOnPage.ts';
@@ -124,6 +126,28 @@ test.each<[string, StatusFacts]>([
   const why = { text: 'the home region is away', heading: 'home-region-silent' } as const;
   const summary = expect.stringMatching(/clients are/);
   expect(clusterHealth(upkeepWithoutStatus(why, group.instances))).toMatchObject({ verdict, summary });
+});
+
+test('without the home region, a voter that counts as up is drawn as up, also before its health check passes', () => {
+  const facts = withAgents(null, {}, { health: late.health, answersReads: true });
+  const upkeep = upkeepWithoutStatus({ text: 'away', heading: 'home-region-silent' }, facts.group.instances);
+  expect(upkeep.voters[2]?.state).toBe('up');
+  expect(listNodes({ ...showOnPage(facts), upkeep }, '', [])[2]).toMatchObject({ status: 'succeeded', state: '' });
+});
+
+test.each<[string, Partial<UpgradeRecord>]>([
+  ['RollingUpgrade', {}],
+  ['A downgrade', { to: '3.5.36' }],
+  ['A rollback', { to: '3.6.18', current: { from: '3.6.18', to: '3.7.5', back: true } }],
+  ['RollingUpgrade', { to: '3.5.36', execution: 'arn:earlier' }],
+])('the verdict says "%s is running" for the record %j', (name, record) => {
+  const facts: StatusFacts = {
+    ...healthy,
+    lock: partly({ holder: 'arn:x', purpose: 'RollingUpgrade', leaseUntilMs: Date.parse(healthy.at) + 1000 }),
+    upgrade: partly({ execution: 'arn:x', from: '3.6.18', to: '3.7.5', done: [], ...record }),
+  };
+  expect(verdictOf(facts, []).text).toContain(`. ${name} is running.`);
+  expect(clusterHealth(upkeepView(facts, 'RUNNING')).summary).toContain(`. ${name} is running.`);
 });
 
 test('a cut between the clients and their members is not healthy', () => {

@@ -154,7 +154,7 @@ describeInChromium('the page in Chromium', (see) => {
       rehearsal.setMembers([member(1), member(2), member(3)]);
       await button(page, 'Details').click();
       const upkeep = page.getByRole('dialog').getByLabel('Upkeep');
-      await upkeep.getByText('kept').waitFor();
+      await upkeep.getByText('still held').waitFor();
       await upkeep.getByText('npx etcd-appliance status').waitFor();
       await page.keyboard.press('Escape');
       await page.getByRole('link', { name: 'Show the outer steps' }).click();

@@ -102,13 +102,13 @@ describeInChromium('an operator on the page', (see) => {
     await button(page, 'Stop it').click();
     await expectAnswers(page, { running: /Stopped/ });
     expect(listInputs(rehearsal, 'StopExecution')).toMatchObject([{ executionArn: holder }]);
-    expect(await button(page, 'Redrive').count()).toBe(0);
+    expect(await button(page, 'Redrive (continue)').count()).toBe(0);
 
     rehearsal.setUpkeep({
       ...inOrder,
       lock: { held: { holder, purpose: 'RollingUpgrade', takenAt: null, status: 'ABORTED' } },
     });
-    await button(page, 'Redrive').click();
+    await button(page, 'Redrive (continue)').click();
     await button(page, 'Stop…').waitFor();
   });
 

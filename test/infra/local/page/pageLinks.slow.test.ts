@@ -33,7 +33,7 @@ describeInChromium('the links of the page in Chromium', (see) => {
       await enter('Delay', '40');
       await enter('Jitter', '5');
       await button(way, 'Cut').click();
-      await button(way, 'Restore').waitFor();
+      await button(way, 'Reconnect').waitFor();
       expect(links.all()[0]).toEqual({ from: home, to: away, delayMs: 40, jitterMs: 5, cut: true });
       expect(faults).toEqual([]);
       await enter('Delay', '70000');
@@ -45,11 +45,11 @@ describeInChromium('the links of the page in Chromium', (see) => {
       await other.goto(url);
       await button(other, between('✕ cut')).click();
       expect(
-        await button(other, /Cut|Restore|Take away/)
+        await button(other, /Cut|Reconnect|Simulate/)
           .and(other.locator(':not(.link > *)'))
           .count(),
       ).toBe(0);
-      await button(page, 'Restore').click();
+      await button(page, 'Reconnect').click();
       await button(page, between('40 ms')).waitFor();
     },
     { regions },
@@ -63,13 +63,13 @@ describeInChromium('the links of the page in Chromium', (see) => {
       rehearsal.start('first');
       await page.locator('.state').first().waitFor();
       const region = page.getByRole('article', { name: away });
-      await button(region, 'Take away').click();
-      await button(region, 'Bring back').dispatchEvent('click', { detail: 2 });
+      await button(region, 'Simulate outage').click();
+      await button(region, 'End outage').dispatchEvent('click', { detail: 2 });
       await button(page, between('✕ down')).waitFor();
       await button(page, between('0 ms', third)).waitFor();
       expect(await inspect(page, 'seven-members')).toEqual([]);
       expect(listAwayRegions(rehearsal.source.links.all())).toEqual([away]);
-      await button(region, 'Bring back').click();
+      await button(region, 'End outage').click();
       await button(page, between('0 ms')).waitFor();
 
       rehearsal.setUpkeep({ ...inOrder, brokenLinks: [{ from: member(6).instanceId, to: member(1).instanceId }] });
@@ -82,14 +82,14 @@ describeInChromium('the links of the page in Chromium', (see) => {
   see('can be cut in one region, between zones, from AWS and from the clients', async ({ page, rehearsal, faults }) => {
     const cuts = page.getByRole('list', { name: 'Broken links' }).getByRole('listitem');
     async function cut(from: string, to: string): Promise<void> {
-      await button(page, 'Cut a link…').click();
+      await button(page, 'Simulate a cut…').click();
       await page.getByRole('combobox', { name: 'From' }).selectOption(from);
       await page.getByRole('combobox', { name: 'To' }).selectOption(to);
       await button(page, 'Cut link').click();
       await page.getByRole('dialog').waitFor({ state: 'detached' });
     }
     async function restore(): Promise<void> {
-      await button(cuts, 'Restore').click();
+      await button(cuts, 'Reconnect').click();
       await cuts.waitFor({ state: 'detached' });
       expect(rehearsal.source.links.all()).toEqual([]);
     }

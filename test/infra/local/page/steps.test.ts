@@ -32,7 +32,7 @@ test.each(['running', 'aborted'] as const)(
     story.enter('Task', upgradeMemberState('2 of 3'), 0, { next: { member: 'i-1' } });
     expect(describeSteps('RollingUpgrade', story, status)).toEqual([
       'Prepare succeeded',
-      'i-3 3.5.36 → 3.6.17 succeeded Done, down for 2 s',
+      'i-3 3.5.36 → 3.6.17 succeeded Done, was down for 2 s',
       `i-1 3.5.36 → 3.6.17 ${status}`,
       'i-2 3.5.36 → 3.6.17 waiting',
       'All members 3.6.17 → 3.7.4 waiting',

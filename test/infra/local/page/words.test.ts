@@ -103,8 +103,8 @@ describe('the lock', () => {
     [{ held: null }, 'free'],
     [{ held: held('RUNNING') }, 'held'],
     [{ held: held(null) }, 'held'],
-    [{ held: held('SUCCEEDED') }, 'kept'],
-    [{ held: held('TIMED_OUT') }, 'kept'],
+    [{ held: held('SUCCEEDED') }, 'still held'],
+    [{ held: held('TIMED_OUT') }, 'still held'],
   ])('%j is %s', (lock, word) => expect(lockWords(lock).word).toBe(word));
 
   test('that was kept leads to a command that the package has too', () => {

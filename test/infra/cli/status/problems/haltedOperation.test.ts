@@ -71,7 +71,7 @@ const groupAt = (clusterVersion: string) =>
   });
 
 test.each([
-  [open, '3.5.0', /"rollBack".*the agents replace a lost member$/],
+  [open, '3.5.0', /"rollBack".*the agents would replace a member if one were lost$/],
   [open, '3.6.0', /"resume"}. To downgrade to etcd 3.5.36/],
   [{}, '3.5.0', /"resume".*i-3 was lost/],
 ])(

@@ -11,11 +11,12 @@ const voters = (...states: readonly string[]) => states.map((state) => ({ state 
 const problems = (...found: readonly Heading[]) => found.map((heading) => ({ heading, text: 'a long text' }));
 const well: VerdictFacts = { serves: true, voters: voters('up', 'up', 'up'), problems: [] };
 const oneDown = { voters: voters('up', 'up', 'down'), problems: problems('quorum-at-risk', 'member-not-healthy') };
+const warnings = ['broken-link', 'slow-disk'].map((heading) => ({ page: `docs/runbook.md#${heading}`, text: '' }));
 const joining = { problems: problems('member-waiting-to-join') };
 
 test.each<[string, Partial<VerdictFacts>, Verdict['level'], RegExp]>([
   ['all is well', {}, 'healthy', /^clients are served, 3 of 3 voters up\. No problems\.$/],
-  ['there are only warnings', { warnings: [{}, {}] }, 'healthy', /are served.* 2 warnings/],
+  ['there are only warnings', { warnings }, 'healthy', /are served.* Warning: Broken link, and 1 more\.$/],
   ['a voter is down', oneDown, 'degraded', /are served, 2 of 3 .* Quorum at risk, and 1 more/],
   ['an upgrade restarts a voter', { ...oneDown, operation: 'RollingUpgrade' }, 'degraded', /are served.*Upgrade/],
   ['an operation adds a member', { ...joining, operation: 'RotateInstances' }, 'changing', /are served.*Rotate/],
