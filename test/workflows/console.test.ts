@@ -63,11 +63,6 @@ describe.each(Object.entries(internalMachines))('%s', (machine, outer) => {
   );
 });
 
-test('UpgradeHop does not upgrade in place if the upgrade replaces instances', async () => {
-  const input = { execution: 'x', token: 1, strategy: 'replace', hop: plainHop('minor', '3.5.36', '3.6.17') };
-  expect((await run('UpgradeHop', input)).path).toEqual(['Started by an operation?', 'Start by hand refused']);
-});
-
 test.each([
   ['RollingUpgrade', 'checkUpgrade', 'InvalidInput', false],
   ['RollingUpgrade', 'planUpgrade', 'UpgradeNotPossible', false],

@@ -31,6 +31,7 @@ const input = {
   wanted: { issuer: '', trusted: [] },
   timing: { members: [] },
   measured: [],
+  stateInput: {},
 };
 const other = executionThat('RUNNING');
 const take = () => run('takeLock', { purpose: 'upgrade', allowsJoining: false });
