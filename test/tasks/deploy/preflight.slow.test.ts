@@ -212,7 +212,8 @@ test('the plan of the account is read again while the new policy is not in effec
     Status: 'FAILED',
     Reason: expect.stringContaining("the account is on AWS's Free plan"),
   });
-  expect(denied).toHaveBeenCalledTimes(2);
+  // The response to CloudFormation is the only PUT.
+  expect(denied.mock.calls.filter(([, request]) => request?.method !== 'PUT')).toHaveLength(2);
   aws.localAws.services.account.change({ plan: 'PAID' });
 });
 
