@@ -138,13 +138,13 @@ test('without the home region, a voter that counts as up is drawn as up, also be
 test.each<[string, Partial<UpgradeRecord>]>([
   ['RollingUpgrade', {}],
   ['A downgrade', { to: '3.5.36' }],
-  ['A rollback', { to: '3.6.18', current: { from: '3.6.18', to: '3.7.5', back: true } }],
+  ['A rollback', { to: '3.6.17', current: { from: '3.6.17', to: '3.7.1', back: true } }],
   ['RollingUpgrade', { to: '3.5.36', execution: 'arn:earlier' }],
 ])('the verdict says "%s is running" for the record %j', (name, record) => {
   const facts: StatusFacts = {
     ...healthy,
     lock: partly({ holder: 'arn:x', purpose: 'RollingUpgrade', leaseUntilMs: Date.parse(healthy.at) + 1000 }),
-    upgrade: partly({ execution: 'arn:x', from: '3.6.18', to: '3.7.5', done: [], ...record }),
+    upgrade: partly({ execution: 'arn:x', from: '3.6.17', to: '3.7.1', done: [], ...record }),
   };
   expect(verdictOf(facts, []).text).toContain(`. ${name} is running.`);
   expect(clusterHealth(upkeepView(facts, 'RUNNING')).summary).toContain(`. ${name} is running.`);
