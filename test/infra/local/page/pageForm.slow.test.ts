@@ -112,7 +112,7 @@ describeInChromium('an operator on the page', (see) => {
     await button(page, 'Stop…').waitFor();
   });
 
-  see('is told about an unknown execution, and an old token', async ({ page, url, rehearsal }) => {
+  see('reports an unknown execution, and an old token', async ({ page, url, rehearsal }) => {
     const known = rehearsal.start('first');
     await page.goto(`${url}#token=old&execution=${encodeURIComponent(`${known}-other`)}`);
     await expectAnswers(page, { running: /^Execution Does Not Exist(?!.*Loading)/ });
