@@ -24,9 +24,13 @@ export function isLogTooLarge({ logBytes }: DataSize, memoryBytes: number): bool
   return 2 * logBytes > memoryBytes;
 }
 
-/** Returns the memory for a restore of data with values of 1 kB. Smaller values need more. */
+/**
+ * Returns the memory for a restore of data with values of 1 kB. Smaller values need more. It is in whole MiB, because
+ * the random ids in a restored log change its size by a few bytes between a dry run and its execution.
+ */
 export function estimateMemoryToRestore({ databaseBytes, logBytes }: DataSize): number {
-  return Math.ceil(baseBytes + perLogByte * logBytes + perDatabaseByte * databaseBytes);
+  const bytes = baseBytes + perLogByte * logBytes + perDatabaseByte * databaseBytes;
+  return Math.ceil(bytes / mebibyte) * mebibyte;
 }
 
 /** Returns why the function may run out of memory; null if the estimate fits. */
