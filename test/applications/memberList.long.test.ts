@@ -90,17 +90,8 @@ async function serveAgain(what: string, since: number): Promise<void> {
   }
 }
 
-async function isRecommended(): Promise<boolean> {
-  const { stdout } = await eventually('status finds no problem', async () => {
-    const ended = await startCli(cluster, 'status').ended;
-    return ended.code === 0 && ended;
-  });
-  return stdout.includes('advertiseNames');
-}
-
 test('the setting restarts each member of a running cluster once, and no client notices', async () => {
   await expectAdvertised([]);
-  expect(await isRecommended()).toBe(true);
   const load = startLoad(await startApplication(cluster, goClient));
   const [from, before] = [Date.now(), await startsOf(cluster)];
   await scene.deploy({ advertiseNames: true });
@@ -109,7 +100,7 @@ test('the setting restarts each member of a running cluster once, and no client 
   expect(await startedSince(cluster, before)).toEqual([1, 1, 1]);
   await expectNoFailure(load, from);
   await load.application.host.close();
-  expect(await isRecommended()).toBe(false);
+  await eventually('status finds no problem', async () => (await startCli(cluster, 'status').ended).code === 0);
 });
 
 test('clients that follow the member list lose no request in a rotation', async () => {

@@ -95,9 +95,6 @@ async function status(of: ClusterLocation, outputs: Outputs, { json, verbose }: 
     survives: judgeSurvival(facts),
   };
   if (json) return print(jsonText({ ok, problems, warnings, waysOut, ...judged, ...facts }), ok ? 0 : 1);
-  // Programs cannot resolve the names of a local cluster, so a person is not told to advertise them.
-  const { advertiseNames, ...withoutSetting } = facts;
-  const shown = 'data' in of && advertiseNames === false ? withoutSetting : facts;
-  const outcome = statusOutcome(shown, found, typed, verbose);
+  const outcome = statusOutcome(facts, found, typed, verbose);
   return printOutcome(statusText(facts, problems, listWayLines(facts, typed)), outcome, ok ? 0 : 1);
 }

@@ -34,14 +34,12 @@ export function upkeepView(facts: StatusFacts, status: string | null, backups: r
   const { serves, voters } = describeService(facts);
   const problems = problemsOf(facts);
   const direction = findRunningDirection(facts);
-  // Programs cannot resolve the names of a local cluster, so nothing advises to advertise them.
-  const { advertiseNames: _, ...withoutSetting } = facts;
   const problem = problems.find(({ heading }) => !signsOfChange.includes(heading))?.text;
   return {
     serves,
     voters,
     problems,
-    warnings: warningsOf(withoutSetting),
+    warnings: warningsOf(facts),
     brokenLinks: listBrokenLinks(group.instances),
     ...(problem && { problem }),
     ...(waysWithoutLock.length > 0 && { waysWithoutLock }),

@@ -61,6 +61,8 @@ function ofMemberList({ advertiseNames, bootstrap, group }: StatusFacts): readon
   if (advertiseNames === undefined || bootstrap?.createdAt === undefined) return [];
   const page = 'docs/addresses.md#clients-that-follow-the-member-list';
   if (!advertiseNames) {
+    // Only a local cluster has loopback addresses, and programs cannot resolve its names.
+    if (group.instances.some(({ address }) => address?.startsWith('127.'))) return [];
     const text =
       'the members advertise only their addresses, so a client that follows the member list, such as Vault, fails after a rotation. Recommended: set "advertiseNames": true, which restarts the members one at a time';
     return [{ text, page }];

@@ -33,11 +33,16 @@ test('a pipe gets auth, the names of the columns, terminated instances and the r
   expect(stdout).toContain(`\n${(await runStatus(facts, 'terminal')).lastLine}\n`);
 });
 
-test('a person is not told to advertise the names of a local cluster', async () => {
-  const facts = { advertiseNames: false };
-  expect((await runStatus(facts, 'terminal')).text).not.toContain('advertiseNames');
-  expect((await runStatus(facts, 'terminal', '--stack etcd-orders')).text).toContain('advertiseNames');
-});
+test.each(['terminal', 'pipe'] as const)(
+  'a %s is not told to advertise the names of a local cluster',
+  async (where) => {
+    const onAws = { advertiseNames: false };
+    const instances = [1, 2, 3].map((number) => instance(number, { address: `127.0.1.${number}` }));
+    const local = { ...onAws, group: { ...healthy.group, instances } };
+    expect((await runStatus(local, where)).text).not.toContain('advertiseNames');
+    expect((await runStatus(onAws, where, '--stack etcd-orders')).text).toContain('advertiseNames');
+  },
+);
 
 test('a prefix that is probably not meant is a warning on standard error, and no problem', async () => {
   const { code, stdout, stderr } = await runStatus({ unlikelyPrefixes: ['the prefix /shop/*'] }, 'pipe');
