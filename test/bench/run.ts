@@ -25,6 +25,7 @@ import { measureMemory } from './memory.ts';
 import { type Comparison, operateUnderLoad, printHeader, printResult, printRow, resultColumns } from './operation.ts';
 import { bootOurs } from './ours.ts';
 import { reportOverhead } from './overhead.ts';
+import { reportPartialFailures } from './partialFailures.ts';
 import { bootOld, limitToPredecessor, oldWaitsSeconds, runOldProcedure } from './predecessor.ts';
 import { reportLatency, reportRegionChange, reportThreeRegions } from './regions.ts';
 import { reportRevocations } from './revocations.ts';
@@ -88,6 +89,7 @@ const usage = `Usage: npm run bench -- [--etcd X.Y.Z] [--rounds N] [--memory-min
   growth   CPU time and memory of status, backups, a restore and the agent, at --factors (1,10) times the usual number of
            archived objects, keys, past commands, executions, users, clients, leases and watchers; backups for --days (7,365)
   idle     only on request: the CPU time of idle agents for --seconds, beside the previous release or PREVIOUS_RELEASE
+  partial  only on request: the simulated seconds until clients work again in each kind of partial failure
   calls    only on request: the agents' calls to AWS in the simulation, when idle and after the loss of a zone
   large    only on request: a bulk load of each of --sizes (1000), and then these --steps, beside etcd's own tools:
            ${stepNames.join()} (all but latency)
@@ -132,7 +134,12 @@ async function main(): Promise<void> {
   if (only.includes('large')) await reportLargeCluster(rounds);
   // Last, because they lower the CPU weight of this process, or replace its releases of etcd.
   if (only.includes('latency')) await reportStalls();
+  await reportSimulations(only);
+}
+
+async function reportSimulations(only: readonly string[]): Promise<void> {
   if (only.includes('calls')) await reportCalls();
+  if (only.includes('partial')) await reportPartialFailures(values.etcd ?? defaultEtcdVersion);
 }
 
 async function reportMainJobs(only: readonly string[]): Promise<void> {
