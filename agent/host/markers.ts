@@ -228,6 +228,8 @@ export interface KnownTuning extends EtcdTuning {
   readonly twoRegions: boolean;
   /** The lasting names that the member may advertise, the preferred one first. Absent: none. */
   readonly ownedNames?: readonly string[];
+  /** Set until an adoption has removed the last old member. */
+  readonly isAdopting?: true;
 }
 
 export interface NotedFlags extends Pick<FlagFacts, 'wanted' | 'trying' | 'refusal'> {

@@ -120,7 +120,7 @@ function withBurstWatch(drain: Draining['drain'], tuning: Tuning): Draining['dra
 }
 
 function describeTuningChange(catchUp: ReturnType<Tuning['getCatchUpChange']>): string {
-  if (catchUp === null) return 'a deployment changed its settings';
+  if (catchUp === null) return 'its settings have changed';
   const cause = catchUp.to < catchUp.from ? 'clients write large values' : 'clients write smaller values again';
   return `${cause}, so etcd keeps ${catchUp.to} entries for catching up instead of ${catchUp.from}`;
 }

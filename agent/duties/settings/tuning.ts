@@ -9,6 +9,7 @@ import { buildLogVariables, findCatchUpEntries } from '#model/process/logBound.t
 import { memoryVariables, type Variables } from '#model/process/memory.ts';
 import { canShorten } from '#model/process/timing.ts';
 import { type EtcdTuning, isTunedAs, pickFlagSettings, withTuning } from '#model/process/tuning.ts';
+import { hasReached } from '#model/record/adoption.ts';
 import type { ClusterSettings } from '#model/record/clusterSettings.ts';
 import { compareVersions } from '#model/versions/versions.ts';
 import { dataSize } from '#storage/dataDir.ts';
@@ -64,6 +65,7 @@ export function createTuning(
     const { metrics, tracing } = settings.monitoring ?? {};
     const ownedNames = (await readOwnedNames(settings)) ?? known.value?.ownedNames ?? [];
     const { tuneMemory, boundLog } = settings;
+    const isAdopting = settings.adopt !== undefined && !hasReached(await record.readAdoption(), 'adopted');
     const fresh = {
       ...pickFlagSettings(settings),
       ...((metrics || tracing) && { monitoring: { ...settings.monitoring, cluster, instanceId, address } }),
@@ -72,6 +74,7 @@ export function createTuning(
       ...(tuneMemory && { tuneMemory }),
       ...(boundLog && { boundLog }),
       ...(ownedNames.length > 0 && { ownedNames }),
+      ...(isAdopting && { isAdopting }),
     };
     if (timing === null) return fresh;
     const { heartbeatIntervalMs, electionTimeoutMs } = timing;
@@ -126,11 +129,15 @@ export function createTuning(
     return transport.state()?.names?.includes(name) ?? name === advertisedName();
   }
 
+  /** Old members write no checkpoints, and would shorten leases after the rollback of an adoption (`isTunedAs`). */
+  const wantsCheckpoints = (): boolean => allowsCheckpoints(clusterVersion.value) && !known.value?.isAdopting;
+
   /** Returns the arguments of the running etcd, and the settings that it should have; null: unknown. */
   function getRunningAndWanted(): Parameters<typeof isTunedAs> | null {
     if (started.value === null || known.value === null) return null;
     const version = versionOf(started.value);
-    return [started.value.arguments, version, { ...buildTuning(version, known.value), flags: trial.due(version) }];
+    const own = { flags: trial.due(version), leaseCheckpoints: wantsCheckpoints() };
+    return [started.value.arguments, version, { ...buildTuning(version, known.value), ...own }];
   }
 
   function buildVariables(command: EtcdCommand, flags: Flags): Variables {
@@ -188,7 +195,7 @@ export function createTuning(
       const joinsOldCluster = started.value === null && lastSettings?.adopt !== undefined;
       const own = {
         flags: trial.start(version, bootstraps || joinsOldCluster),
-        leaseCheckpoints: allowsCheckpoints(clusterVersion.value),
+        leaseCheckpoints: wantsCheckpoints(),
       };
       const tuning = known.value && { ...buildTuning(version, known.value), ...own };
       const tuned = tuning && { ...command, arguments: withTuning(command.arguments, version, tuning) };

@@ -98,9 +98,13 @@ function withHttpUrl(tuned: readonly string[], args: readonly string[]): string[
   });
 }
 
-/** Returns whether a command line has these settings. Lease checkpoints are no reason for a restart. */
+/**
+ * Returns whether a command line has these settings. It may have lease checkpoints beyond them, but must not lack them:
+ * such a leader renews a lease only for the time that another leader's checkpoint has noted (etcd: lessor.Renew).
+ */
 export function isTunedAs(args: readonly string[], version: string, tuning: EtcdTuning): boolean {
-  const wanted = withTuning(args, version, { ...tuning, leaseCheckpoints: hasCheckpoints(args) });
+  const leaseCheckpoints = tuning.leaseCheckpoints === true || hasCheckpoints(args);
+  const wanted = withTuning(args, version, { ...tuning, leaseCheckpoints });
   // Agents of earlier releases start etcd 3.7 without this gate, which has no effect there.
   const comparable = (line: readonly string[]) => line.toSorted().join(' ').replace(',LeaseCheckpointPersist=true', '');
   return comparable(args) === comparable(wanted);

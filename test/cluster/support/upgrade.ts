@@ -41,7 +41,9 @@ export async function expectUpgraded(cluster: TestCluster, version: string, size
     etcd.version === version && member?.clusterVersion === clusterVersion;
   const members = await within(30_000, `all members report ${version}`, async () => {
     const all = await stayingMembers(cluster);
-    return all.every(({ status }) => status !== null && isNew(status)) && all;
+    // After a hop to 3.5, the members restart for lease checkpoints.
+    const mayRestart = ({ health }: Description) => clusterVersion === '3.5.0' && health.verdict !== 'healthy';
+    return all.every(({ status }) => status !== null && isNew(status) && !mayRestart(status)) && all;
   });
   expect(members).toHaveLength(size);
   expect(new Set(members.map(({ status }) => status?.member?.clusterId)).size).toBe(1);

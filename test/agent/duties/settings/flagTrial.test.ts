@@ -5,6 +5,7 @@ import { setImmediate } from 'node:timers/promises';
 import { beforeEach, describe, expect, test } from '@jest/globals';
 import { hasCheckpoints } from '#model/process/flags.ts';
 import type { FlagState, FlagsRecord } from '#model/process/flagTrial.ts';
+import type { AdoptionPhase } from '#model/record/adoption.ts';
 import { createReports } from '../../../../agent/duties/runtime/reports.ts';
 import { createSupervisor, type StartCause } from '../../../../agent/duties/runtime/supervise.ts';
 import type { Observation } from '../../../../agent/duties/runtime/view/observe.ts';
@@ -24,6 +25,7 @@ const usage = `${message}\nUsage:\n\n  etcd [flags]\n`;
 let wanted: string[];
 let moreSettings: object;
 let item: FlagsRecord | null;
+let adoption: { phase: AdoptionPhase } | null;
 let nowMs: number;
 let clusterVersion: string | null;
 let agents: Agent[];
@@ -31,7 +33,7 @@ let agents: Agent[];
 let reaction: string | 'SIGKILL' | 'hangs';
 beforeEach(() => {
   [wanted, item, nowMs, clusterVersion, agents, reaction] = [[], null, 0, '3.5.0', [], usage];
-  moreSettings = {};
+  [moreSettings, adoption] = [{}, null];
   // A read in a thread would end at any time, and so change the order of the agents.
   replace(fs.promises, 'statfs', () => Promise.reject(new Error('no data volume')));
 });
@@ -40,6 +42,7 @@ const record = {
   readSettings: async () => ({ quotaMiB: 64, compactionHours: 0, regions: [], flags: wanted, ...moreSettings }),
   readTiming: async () => null,
   readFlags: async () => item,
+  readAdoption: async () => adoption,
   async replaceFlags(before: FlagsRecord | null, after: FlagState) {
     if (before?.token !== item?.token) return false;
     item = { ...after, cluster: 'etcd', item: 'flags', token: (item?.token ?? 0) + 1 };
@@ -327,16 +330,15 @@ describe('lease checkpoints', () => {
     expect(areOn(await startAgent('i-0', start))).toBe(expected);
   });
 
-  test('stay off while an upgrade to 3.5 can be rolled back, and begin with the next start after it', async () => {
+  test('stay off while an upgrade to 3.5 can be rolled back, and begin with one restart after it', async () => {
     clusterVersion = '3.4.0';
     const [only] = await cluster(1, { version: '3.4.15', peers: 'a' });
     await only.upgrade('3.5.36');
     await pass(60);
+    expect([only.starts.length, areOn(only)]).toEqual([2, false]);
     clusterVersion = '3.5.0';
     await pass(60);
-    expect([only.starts.length, areOn(only)]).toEqual([2, false]);
-    await only.upgrade('3.5.36');
-    expect(areOn(only)).toBe(true);
+    expect([only.starts.length, areOn(only)]).toEqual([3, true]);
   });
 
   test('stay off in the next upgrade of a member that has returned to 3.4', async () => {
@@ -348,12 +350,19 @@ describe('lease checkpoints', () => {
     expect(areOn(only)).toBe(false);
   });
 
-  test('restart no member that an earlier agent started', async () => {
+  test('reach a member that has run without them', async () => {
     const [only] = await cluster(1, { runs: true });
     await pass(60);
-    expect([only.starts, item]).toEqual([[], null]);
-    only.exit('SIGKILL');
+    expect([only.starts.length, areOn(only), item]).toEqual([1, true, null]);
+  });
+
+  test('stay off while an adoption can return to the old members, and begin with one restart after it', async () => {
+    [moreSettings, adoption] = [{ adopt: { endpoints: ['http://10.0.1.5:2379'] } }, { phase: 'serving' }];
+    const [only] = await cluster(1);
     await pass(60);
-    expect([only.starts.length, areOn(only)]).toEqual([1, true]);
+    expect([only.starts.length, areOn(only)]).toEqual([1, false]);
+    adoption = { phase: 'adopted' };
+    await pass(60);
+    expect([only.starts.length, areOn(only)]).toEqual([2, true]);
   });
 });

@@ -207,7 +207,7 @@ describe('an only member', () => {
 
   test('restarts for renewed certificates also under the lock of a halted upgrade, as they expire', async () => {
     expect(await restart(halted, true, false)).toContain('its certificates were renewed');
-    expect(await restart(halted, true, true)).toContain('changed its settings');
+    expect(await restart(halted, true, true)).toContain('settings have changed');
     expect([started, member.tuning]).toEqual([command, spec.tuning]);
   });
 
@@ -220,7 +220,7 @@ describe('an only member', () => {
     test('gets a higher quota despite a halted upgrade, but waits for a running one', async () => {
       expect(await restart({ ...halted, leaseUntilMs: 3 }, false, true, withoutSpace(true))).toContain('the lock');
       expect(await restart(halted, false, true, withoutSpace(false))).toContain('the lock');
-      expect(await restart(halted, false, true, withoutSpace(true))).toContain('changed its settings');
+      expect(await restart(halted, false, true, withoutSpace(true))).toContain('settings have changed');
       expect([started, member.tuning]).toEqual([command, spec.tuning]);
     });
 

@@ -125,6 +125,13 @@ describe('the variables for memory', () => {
   });
 });
 
+test('a member restarts to get lease checkpoints, but never to lose them', () => {
+  const without = { quotaMiB: 64, compactionHours: 24 };
+  const withThem = { ...without, leaseCheckpoints: true };
+  expect(isTunedAs(withTuning([], '3.6.17', without), '3.6.17', withThem)).toBe(false);
+  expect(isTunedAs(withTuning([], '3.6.17', withThem), '3.6.17', without)).toBe(true);
+});
+
 test('etcd 3.7 gets the gate without which it warns, but does not restart for it', () => {
   const tuning = { quotaMiB: 64, compactionHours: 24, leaseCheckpoints: true };
   const args = withTuning([], '3.7.4', tuning);
