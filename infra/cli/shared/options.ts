@@ -28,12 +28,21 @@ export function argumentsOf<const Options extends ParseArgsOptionsConfig>(
   allowPositionals = true,
 ) {
   refuseSwallowed(Object.keys(options), args);
+  const parsed = parse(command, args, options, allowPositionals);
+  checkRepetitions(parsed.tokens, options);
+  if ('prefix' in options) warnOfUnlikelyKey(parsed.values, parsed.positionals[0]);
+  return parsed;
+}
+
+function parse<const Options extends ParseArgsOptionsConfig>(
+  command: string,
+  args: readonly string[],
+  options: Options,
+  allowPositionals: boolean,
+) {
   try {
     const help = { type: 'boolean', short: 'h' } as const;
-    const parsed = parseArgs({ args: [...args], options: { ...options, help }, allowPositionals, tokens: true });
-    warnOfRepetitions(parsed.tokens, options);
-    if ('prefix' in options) warnOfUnlikelyKey(parsed.values, parsed.positionals[0]);
-    return parsed;
+    return parseArgs({ args: [...args], options: { ...options, help }, allowPositionals, tokens: true });
   } catch (error) {
     const { message } = error as Error;
     const unknown = /^Unknown option '-*([^']*)'/.exec(message)?.[1];
@@ -44,13 +53,17 @@ export function argumentsOf<const Options extends ParseArgsOptionsConfig>(
 
 type Token = { readonly kind: string; readonly name?: string; readonly value?: string | undefined };
 
-function warnOfRepetitions(tokens: readonly Token[], options: ParseArgsOptionsConfig): void {
+/** With the last value alone, a command would succeed without a part of what it was asked for. */
+function checkRepetitions(tokens: readonly Token[], options: ParseArgsOptionsConfig): void {
   for (const [name, { multiple }] of Object.entries(options)) {
     const given = tokens.filter((token) => token.name === name);
     if (multiple || given.length < 2) continue;
-    const last = given.at(-1)?.value;
-    const effect = last === undefined ? 'It counts once' : `Only the last value, ${formatValue(last)}, is used`;
-    say(`Warning: --${name} is given ${given.length} times. ${effect}.`);
+    const values = [...new Set(given.map(({ value }) => value))];
+    if (values.length > 1)
+      throw refusal(
+        `--${name} is given as ${values.map((value) => formatValue(value)).join(' and ')}; allowed: one value`,
+      );
+    say(`Warning: --${name} is given ${given.length} times. It counts once.`);
   }
 }
 

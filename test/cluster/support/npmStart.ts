@@ -31,7 +31,8 @@ export function cdkJsonWith(settings: object): string {
 
 /** Starts the command in its own process group, as a shell does. It does not read the project's cdk.json. */
 export function npmStart(...args: readonly string[]): Command {
-  const started = startCommand('npm', ['start', '--', '--cdk-json', cdkJsonWith({}), ...args], { detached: true });
+  const settings = args.includes('--cdk-json') ? [] : ['--cdk-json', cdkJsonWith({})];
+  const started = startCommand('npm', ['start', '--', ...settings, ...args], { detached: true });
   onTestFinished(() => interrupt(started));
   return started;
 }

@@ -32,6 +32,9 @@ test.each([
   ['recover --to 2026-12-17 14:02:10 UTC', /^Unexpected argument '14:02:10'/],
   ['history --since 1h ago', /--since '1h ago'\?/],
   ['history --since 5 minutes ago /a', /^--since is '5'/],
+  ['upgrade --to 3.6 --to=3.7', /^--to .*"3\.6".*"3\.7".*one value/],
+  ['restore --key a --key b --key c', /^--key .*"a".*"b".*"c"/],
+  ['client-certificate --revoke a --revoke b', /^--revoke .*"a".*"b"/],
 ])('%s is refused with %s', async (line, hint) => {
   await expect(parseCommandLine(line.split(' '))).rejects.toMatchObject({
     name: 'InvalidInput',
@@ -81,8 +84,7 @@ test.each([
 ])('%s gets no warning', async (line) => expect(await readWarnings(line.split(' '))).toBe(''));
 
 test.each([
-  ['upgrade --to 3.6 --to=3.7', /^Warning: --to .*"3\.7".*\n$/],
-  ['restore --key a --key b --key c', /^Warning: --key .*"c".*\n$/],
+  ['upgrade --to 3.7 --to=3.7', /^Warning: --to .*\n$/],
   ['status --json --json', /^Warning: --json .*\n$/],
 ])('%s warns once of the repeated option', async (line, warning) => {
   expect(await readWarnings(line.split(' '))).toMatch(warning);
