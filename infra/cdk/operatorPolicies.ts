@@ -12,6 +12,7 @@ import {
   metricsLogName,
   queryDocumentName,
   signerTag,
+  stackNames,
   tableName,
   tasksLogName,
 } from './names.ts';
@@ -99,12 +100,16 @@ function rowsOf({ cluster, partition, account, regions, hostedZoneId = '*' }: Op
   const ofMachines = (type: string, prefixes: readonly string[]) =>
     prefixes.map((prefix) => arn('states', `${type}:${machineName(cluster, prefix)}*`));
   return {
-    // Without a stack's name, DescribeStacks needs both actions (its API reference). `list` calls it so in each region.
-    Stacks: { read: ['cloudformation:DescribeStacks', 'cloudformation:ListStacks'], on: ['*'] },
+    // `list` describes the stacks of all clusters. Outputs and parameters of other stacks can be secret.
+    Stacks: {
+      read: ['cloudformation:DescribeStacks'],
+      on: [arn('cloudformation', `stack/${stackNames.home('*')}`, '*')],
+    },
     // These actions have no resources.
     Instances: {
       read: [
         'autoscaling:DescribeAutoScalingGroups',
+        'cloudformation:ListStacks',
         'ec2:DescribeInstances',
         'ec2:DescribeRegions',
         'ssm:GetCommandInvocation',

@@ -3,12 +3,14 @@
 import {
   CloudFormationClient,
   DescribeStacksCommand,
-  paginateDescribeStacks,
+  paginateListStacks,
   type Stack,
+  type StackSummary,
 } from '@aws-sdk/client-cloudformation';
+import pMap from 'p-map';
 import { rethrowAsNoCredentials } from '#model/reports/failedCalls.ts';
 import { listed } from '../../../tasks/aws/pages.ts';
-import { parseFarDescription, parseHomeDescription } from '../../cdk/names.ts';
+import { parseFarDescription, parseHomeDescription, stackNames } from '../../cdk/names.ts';
 import { commandLine, refusal } from './options.ts';
 
 export interface DescribedStack {
@@ -42,13 +44,27 @@ export async function describeStack(StackName: string): Promise<DescribedStack> 
   return described(Stacks[0] ?? {});
 }
 
-const neverCreated = ['REVIEW_IN_PROGRESS', 'CREATE_FAILED', 'ROLLBACK_FAILED', 'ROLLBACK_COMPLETE'];
+const withoutCluster = [
+  'REVIEW_IN_PROGRESS',
+  'CREATE_FAILED',
+  'ROLLBACK_FAILED',
+  'ROLLBACK_COMPLETE',
+  'DELETE_COMPLETE',
+];
 
-/** Returns the stacks of the clusters whose home is this region. Their names do not tell: users' apps choose them. */
+/** Returns the stacks of the clusters whose home is this region. The operators' policies cover no other names. */
 export async function clusterStacks(region: string): Promise<readonly HomeStack[]> {
-  const pages = paginateDescribeStacks({ client: new CloudFormationClient({ region }) }, {});
-  const stacks = (await listed(pages, (page) => page.Stacks)).map(described);
-  return stacks.filter((stack): stack is HomeStack => stack.cluster !== null && !neverCreated.includes(stack.status));
+  const client = new CloudFormationClient({ region });
+  const summaries = await listed(paginateListStacks({ client }, {}), (page) => page.StackSummaries);
+  const candidates = summaries.filter(
+    ({ StackName = '', StackStatus = '' }) =>
+      StackName.startsWith(stackNames.home('')) && !withoutCluster.includes(StackStatus),
+  );
+  // Unlike its name, the id still finds a stack that has just been deleted (API reference: DescribeStacks).
+  const describe = ({ StackId }: StackSummary) => client.send(new DescribeStacksCommand({ StackName: StackId }));
+  const answers = await pMap(candidates, describe, { concurrency: 4 });
+  const stacks = answers.flatMap(({ Stacks = [] }) => Stacks.map(described));
+  return stacks.filter((stack): stack is HomeStack => stack.cluster !== null);
 }
 
 function described(stack: Partial<Stack>): DescribedStack {

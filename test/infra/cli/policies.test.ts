@@ -93,8 +93,17 @@ test.each(ofConsoles)('the console can call %s on %s with the policy %s', (actio
 
 test('the policies have no action that neither the command nor the console needs', async () => {
   const calls = [...(await callsOf('infra/cli/main.ts')), ...ofConsoles.map(([action]) => action)];
-  // It is part of DescribeStacks.
-  expect(actionsOf('operate').filter((action) => !calls.includes(action))).toEqual(['cloudformation:ListStacks']);
+  expect(actionsOf('operate').filter((action) => !calls.includes(action))).toEqual([]);
+});
+
+test.each([
+  ['etcd-shop', true],
+  ['etcd-orders-eu-north-1', true],
+  ['payments', false],
+])('the outputs and parameters of the stack %s can be read: %s', (name, expected) => {
+  const resource = `arn:aws:cloudformation:eu-north-1:123456789012:stack/${name}/1`;
+  const request = { action: 'cloudformation:DescribeStacks', resource, context: {} };
+  expect(isAllowed(statementsIn(operatorPolicy('operate', shop)), request)).toBe(expected);
 });
 
 test('the reading policy has only actions that read, and the query of the agents', () => {

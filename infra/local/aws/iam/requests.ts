@@ -36,6 +36,7 @@ const actions: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
   autoscaling: autoscalingActions,
   cloudformation: {
     ...onResource('cloudformation', stackArn, 'ListStackResources', 'UpdateTerminationProtection'),
+    ...onAnything('cloudformation', 'ListStacks'),
     // Without a name, it also needs the permission to list (API reference: DescribeStacks).
     DescribeStacks: (input: StackInput, facts) => [
       on('cloudformation:DescribeStacks', stackArn(input, facts)),

@@ -78,13 +78,20 @@ test('the list has the home stacks that are in progress, and no other stack of a
     `alarm outside ${home}`,
   ];
   const Stacks = [
-    buildStack('UPDATE_ROLLBACK_IN_PROGRESS', ofHome, 'updated'),
-    buildStack('CREATE_IN_PROGRESS', ofHome, 'new'),
-    buildStack('ROLLBACK_COMPLETE', ofHome, 'failed'),
-    ...others.map((what) => buildStack('UPDATE_IN_PROGRESS', `etcd cluster shop-eu: ${what}`)),
+    buildStack('UPDATE_ROLLBACK_IN_PROGRESS', ofHome, 'etcd-updated'),
+    buildStack('CREATE_IN_PROGRESS', ofHome, 'etcd-new'),
+    buildStack('ROLLBACK_COMPLETE', ofHome, 'etcd-failed'),
+    buildStack('DELETE_COMPLETE', ofHome, 'etcd-deleted'),
+    ...others.map((what, at) => buildStack('UPDATE_IN_PROGRESS', `etcd cluster shop-eu: ${what}`, `etcd-${at}`)),
   ];
-  answer({ DescribeStacks: { Stacks } });
-  expect((await clusterStacks(home)).map(({ name }) => name)).toEqual(['updated', 'new']);
+  answer({
+    ListStacks: { StackSummaries: [...Stacks, buildStack('UPDATE_COMPLETE', 'a shop', 'payments')] },
+    DescribeStacks({ StackName }: { StackName: string }) {
+      if (StackName.includes('payments')) throw denial('cloudformation:DescribeStacks');
+      return { Stacks: Stacks.filter(({ StackId }) => StackId === StackName) };
+    },
+  });
+  expect((await clusterStacks(home)).map(({ name }) => name)).toEqual(['etcd-updated', 'etcd-new']);
 });
 
 const denial = (action: string) =>
