@@ -7,6 +7,7 @@ import type { Problem } from '#model/reports/problems.ts';
 import { stepTimeoutMs } from '#model/rules/deadlines.ts';
 import { shortfallsReportedMs } from '#model/rules/restoredCluster.ts';
 import { getMinorFacts, servesV2Api } from '#model/versions/minors.ts';
+import { getDatabasePath, readLastRevision } from '#storage/bbolt/database.ts';
 import { dataSize, logSize } from '#storage/dataDir.ts';
 import type { NewCluster } from '#storage/rewrite/newCluster.ts';
 import { chooseIndexAboveAll } from '#storage/rewrite/raiseIndex.ts';
@@ -35,6 +36,8 @@ const applyTimeoutMs = 600_000;
 const writeMs = 5;
 /** The most revisions that the agent writes: more take too long. */
 const mostPassed = 1_000_000;
+/** More than a survivor can lack, and a thousandth of what a later recovery skips. */
+const skippedAfterSurvivor = 1_000_000_000;
 
 /**
  * Writes the data directory of the only member of a new cluster. If clients may have seen a later state, its revisions
@@ -68,9 +71,22 @@ export async function restoreData(
     await restoreStored();
   }
 
+  async function raise(): Promise<void> {
+    const to = chooseRevisionAfterSurvivor(data, dataDir);
+    if (to === undefined) return endOldWatches(basics, data, target, binary);
+    await endOldWatches(basics, { ...data, raisesRevisionsTo: to }, target, binary).catch(async (error: Error) => {
+      if (error instanceof NotLoaded || error instanceof MachineUnfit) throw error;
+      // No task has put the tool's release into the bucket. Without auth, the agent's own writes need none.
+      log('revisions not raised by etcdutl', { error: describeError(error) }, 'warn');
+      rmSync(dataDir, { recursive: true, force: true });
+      await restoreStored();
+      await endOldWatches(basics, data, target, binary);
+    });
+  }
+
   const hasV3 = getMinorFacts(version).dataApi === 'v3';
   const revokes = hasV3 && revokesLeases !== undefined;
-  await endOldWatches(basics, data, target, binary).catch(async (error: Error) => {
+  await raise().catch(async (error: Error) => {
     if (error instanceof NotLoaded || error instanceof MachineUnfit) throw error;
     const problem =
       'the revisions are not higher than before the recovery, so clients that continue a watch can miss events';
@@ -148,4 +164,16 @@ async function endOldWatches(
   const etcdutl = findInstalled(layout.releases).tool(release, 'etcdutl');
   if (etcdutl === null) throw new Error(`the archive of etcd ${release} does not contain etcdutl`);
   await raiseRevisions(etcdutl, { ...member, clusterToken: randomBytes(8).toString('hex') }, raised);
+}
+
+/**
+ * Returns the revision for data that the last member has stored without a quorum; undefined for other data, and if no
+ * tool converts it. Unlike the agent's own writes, the tool also works while auth is on.
+ */
+function chooseRevisionAfterSurvivor(
+  { end, passesRevisions, etcdVersion }: StoredData,
+  dataDir: string,
+): number | undefined {
+  if (end === undefined || !passesRevisions || chooseRaisingRelease(etcdVersion) === null) return undefined;
+  return readLastRevision(getDatabasePath(dataDir)) + skippedAfterSurvivor;
 }

@@ -60,8 +60,8 @@ export interface StoredData {
    */
   readonly raisesRevisionsTo?: number;
   /**
-   * How many revisions clients may have seen after it. Used instead if the last member stored the data itself, for data
-   * with keys of the v2 API, and for that of etcd before 3.2: no tool can convert it.
+   * How many revisions clients may have seen after it. Used instead for data with keys of the v2 API, and for that of
+   * etcd before 3.2: no tool can convert it. A last member without a quorum sets only this one.
    */
   readonly passesRevisions?: number;
   /** The leases that are revoked before clients connect; absent: none. */

@@ -329,6 +329,16 @@ test.each<[string, Parameters<typeof raised>, string]>([
     [v2, { v2Keys: [{ key: '/a' }] }],
     `${runs} 663 s with v2, v2 keys, revisions, put, put, compaction`,
   ],
+  [
+    'of a last member without a quorum are raised while auth is on',
+    [{ passesRevisions: 2, end: { lastTerm: 2, lastIndex: 50 } }, { written: 0 }],
+    `${runs} 663 s, put, install 3.5.36, --bump-revision=1000000000`,
+  ],
+  [
+    'of such a member are passed by writes if etcdutl is missing',
+    [{ passesRevisions: 2, end: { lastTerm: 2, lastIndex: 50 } }, { hasEtcdutl: false }],
+    `${runs} 663 s, put, install 3.5.36, etcd for 663 s, put, put, put, compaction`,
+  ],
   ['are passed by writes without a target', [{ passesRevisions: 2 }], `${runs} 663 s, put, put, put, compaction`],
   [
     'are not passed by more than a million writes',
