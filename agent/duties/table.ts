@@ -8,6 +8,7 @@ import type { Description } from '../protocol.ts';
 import { createArchiving } from './archive/archiving.ts';
 import { createLeaderLogCheck } from './archive/damagedLeader.ts';
 import { markDoubts } from './archive/doubts.ts';
+import { withLastWrites } from './archive/goDormant.ts';
 import { endResumption } from './archive/resume.ts';
 import { stopIfFenced } from './boot/fence.ts';
 import { withDataComparison } from './comparison/compareData.ts';
@@ -327,6 +328,7 @@ export function startDuties(
   const whileLeaving: AgentContext = {
     ...context,
     readClusterView: withDataComparison(context),
+    dormancy: withLastWrites(context.dormancy, () => archiving.flushStopped(true)),
     enter(phase, reason, code) {
       leaving = true;
       context.enter(phase, reason, code);

@@ -96,6 +96,25 @@ export function createDormancy(parts: Parts): Dormancy {
 }
 
 /**
+ * Returns a dormancy that also archives the last writes, since clones and exports read only the archive. Not without a
+ * quorum: the archive would then claim to be complete until now.
+ * @param flush archives the log of the stopped etcd
+ */
+export function withLastWrites(dormancy: Dormancy, flush: () => Promise<void>): Dormancy {
+  return {
+    ...dormancy,
+    store(isLast, hasQuorum, notes) {
+      async function flushAndCheck(): Promise<boolean> {
+        // The stored data has these writes too, so a failure must not keep it from the bucket.
+        if (hasQuorum) await flush().catch(logIfProgrammingError);
+        return isLast();
+      }
+      return dormancy.store(flushAndCheck, hasQuorum, notes);
+    },
+  };
+}
+
+/**
  * Keeps the data whose log reaches further, as raft does in an election. Once all instances have compared their logs,
  * the stored one has every acknowledged write.
  * @throws Error if the logs cannot be compared: the instance then stays kept

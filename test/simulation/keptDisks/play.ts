@@ -35,6 +35,8 @@ export async function playKeptDisks(simulation: Simulation, plan: Plan): Promise
     if (plan.sequel === 'delete') await deleteAndReturn(scene, plan);
     else await stayAway(scene, plan);
     await outage;
+    // Clones and exports of a cluster that is switched off read only its archive.
+    if (plan.sequel === 'switchOff' && plan.strikes.length === 0) expect(await client.lostInArchive()).toBeNull();
     if (plan.sequel === 'switchOff') await setCapacity(scene, scene.size);
     await followStatus(scene);
     expect(simulation.watch.violations).toEqual([]);

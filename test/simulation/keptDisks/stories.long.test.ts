@@ -18,6 +18,7 @@ const majorityStops = {
 test.each<[string, Partial<Plan>]>([
   ['a scheduler stops all instances for a week', { strikes: [strike('stop', [0, 1, 2])], awayDays: 7 }],
   ['one host dies, and its instance ends without the operator', { strikes: [strike('die', [1])] }],
+  ['the cluster is switched off while a client writes', { sequel: 'switchOff', hookSeconds: 120 }],
   ['the cluster is switched off while a majority is stopped', { ...majorityStops, sequel: 'switchOff' }],
   [
     'the cluster is switched off while two agents hang',
