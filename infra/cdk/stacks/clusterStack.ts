@@ -257,6 +257,7 @@ function originOf(stack: Stack, settings: Settings) {
     leases,
     ignore,
     acceptCorrupt,
+    ...(settings.auth === undefined && { isAuthDefault: true }),
     ...(snapshot !== undefined && { snapshot, etcdVersion, acceptDatabaseFile }),
   };
   return { source, sourceRecord, snapshot, variables: { RESTORE_FROM: stack.toJsonString(from) } };

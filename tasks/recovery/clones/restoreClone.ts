@@ -5,6 +5,8 @@ import type { Damage } from '#model/record/recoveryRecord.ts';
 import { classifyFailedCall } from '#model/reports/failedCalls.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { clonesPrefix, getSourceName, isRejectedClone } from '#model/rules/recovery.ts';
+import { firstWithUsers } from '#model/users/declaredUsers.ts';
+import { isOlderMinor } from '#model/versions/versions.ts';
 import { describeError } from '../../../agent/host/errors.ts';
 import { bucketKeys } from '../../../agent/protocol.ts';
 import { environment, recoveryLimits } from '../../aws/environment.ts';
@@ -17,6 +19,7 @@ import {
   readLock,
   readMembershipTurn,
   readRecovering,
+  readSettings,
 } from '../../aws/record.ts';
 import { writeOwnRecord } from '../../lock/operationRecord.ts';
 import type { Handler } from '../../operations.ts';
@@ -55,6 +58,8 @@ export interface CloneSource {
   readonly ignore?: readonly (Doubt['kind'] | 'empty')[];
   readonly acceptCorrupt?: boolean;
   readonly acceptDatabaseFile?: boolean;
+  /** Set if the setting `auth` is absent. */
+  readonly isAuthDefault?: true;
   /** URL of a snapshot file, and the release X.Y.Z of the new cluster. Absent: the data is that of an archive. */
   readonly snapshot?: string;
   readonly etcdVersion?: string;
@@ -192,7 +197,7 @@ function findVolumeRefusal(size: DataSize): string | null {
 }
 
 async function prepareFromArchive(
-  { bucket, sourceRecord, to: given, acceptCorrupt, ignore }: CloneSource,
+  { bucket, sourceRecord, to: given, acceptCorrupt, ignore, isAuthDefault }: CloneSource,
   damaged: readonly Damage[],
 ): Promise<PreparedSource> {
   const to = given ?? null;
@@ -210,6 +215,7 @@ async function prepareFromArchive(
     throw new Fault('PreflightFailed', `${source} has ${missing}`);
   }
   const until = await findLastEntry(state);
+  if (isAuthDefault) await refuseUnenforcedUsers(state, until);
   const { revision, ...backup } = await readDescription(state.backup.key, bucket);
   const { contents, warnings } = await withHalfOfTime(() => testClone(state, until, ignore)).catch((error: Error) => {
     throw error instanceof DoubtfulData
@@ -230,6 +236,20 @@ async function prepareFromArchive(
     ...(bucket !== undefined && { clonedAt: new Date().toISOString() }),
   });
   return { until, revision, prepareData };
+}
+
+/**
+ * The preflight of the deployment has only judged the release in the settings, and a clone runs that of its data.
+ * @throws Fault `PreflightFailed` if users are declared, and that release cannot enforce them
+ */
+async function refuseUnenforcedUsers(state: ChosenState, until: number | null): Promise<void> {
+  if ((await readSettings())?.auth !== true) return;
+  const version = await readStateRelease(state, state.bucket, until);
+  if (!isOlderMinor(version, firstWithUsers)) return;
+  throw new Fault(
+    'PreflightFailed',
+    `users or grants are declared, but the data in restoreFrom is of etcd ${version}, and only ${firstWithUsers} or later enforces them. Until an upgrade, every client could read, change and delete all keys. Set etcd-appliance.auth to true to enforce the users after that upgrade, or to false`,
+  );
 }
 
 /** A clone replaces no data, so a loss that `findTrustedState` accepts is only reported. */

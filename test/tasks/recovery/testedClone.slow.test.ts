@@ -6,7 +6,7 @@ import { handler } from '../../../tasks/recovery/index.ts';
 import { stubVariable } from '../../environment.ts';
 import { at, execution, item, ms, record } from '../localCluster.ts';
 import { fakeEtcd, restorableArchive } from './fakeEtcd.ts';
-import { part, useLocalArchive } from './localArchive.ts';
+import { offerRelease, part, useLocalArchive } from './localArchive.ts';
 
 const source = { bucket: 'other', sourceRecord: { table: 'etcd-etcd', cluster: 'other' } };
 useLocalArchive({ RESTORE_FROM: JSON.stringify(source) });
@@ -53,4 +53,19 @@ test('the clone of a copy that ended long ago says how old its data is', async (
   fakeEtcd();
   await cloneAndReport();
   expect(describeCloneAge((await item('dormant'))?.data)).toContain(`up to ${at(20)}, 90 days before`);
+});
+
+test.each([
+  ['by default', true, true, true],
+  ['by the setting', undefined, true, false],
+  ['nowhere', true, undefined, false],
+])('data whose etcd enforces no users, with auth %s', async (_, isAuthDefault, auth, isRefused) => {
+  stubVariable('RESTORE_FROM', JSON.stringify({ ...source, isAuthDefault }));
+  offerRelease('2.3.8');
+  await restorableArchive({ etcdVersion: '2.3.8', v2Api: true }, 'other');
+  await record({ settings: auth ? { auth } : {} });
+  fakeEtcd();
+  const refusal = await cloneAndReport().then(() => null, String);
+  expect(refusal).toEqual(isRefused ? expect.stringMatching(/etcd 2\.3\.8.*auth to true/) : null);
+  expect((await item('dormant')) == null).toBe(isRefused);
 });
