@@ -20,6 +20,11 @@ type Quality = (member: KnownMember) => boolean;
 const isHealthy: Quality = ({ healthy }) => healthy;
 /** The link that is to be avoided can also hide a member from the leader's agent. */
 const isServing: Quality = ({ healthy, reportsServing }) => healthy || reportsServing === true;
+/** Behind a slow link to the leader, a sound member fails its health checks until it leads itself. */
+const servesOrWaits: Quality = (member) => {
+  const { isProgressing, isLoaded, cause } = member.diagnosis ?? {};
+  return isServing(member) || (isProgressing === true && !isLoaded && cause === undefined);
+};
 const hasAgent: Quality = ({ foreign }) => !foreign;
 const isNotSilent: Quality = ({ agentFault }) => agentFault !== 'silent';
 const reachesAws: Quality = ({ agentFault }) => agentFault === undefined;
@@ -42,7 +47,7 @@ const occasions = {
   /** The leader's log is damaged (leadership.ts). The archive cannot wait until a member is no longer relieved. */
   damagedLeader: [isHealthy, hasAgent, reachesAws, isNotSick, hasSoundLog],
   /** A voter cannot connect to the leader (leadership.ts). Leases that expire are worse than a slow disk. */
-  unreachedLeader: [isServing, hasAgent, isNotSilent, isNotCrawling, hasSoundLog],
+  unreachedLeader: [servesOrWaits, hasAgent, isNotSilent, isNotCrawling, hasSoundLog],
   /** The leader was relieved, or is outside the region of `findLeaderRegion` (leadership.ts). */
   betterLeader: [isHealthy, hasAgent, reachesAws, isNotSick, hasSoundLog, isNotRelieved],
   /** A follower's agent takes the leadership, because the leader's agent does no duties (takeover.ts). */

@@ -26,6 +26,13 @@ const stories: Readonly<Record<string, Plan>> = {
       { kind: 'services', at: 'region 2', names: regionalServices, how: 'fail', afterSeconds: 30 },
     ],
   },
+  'the leadership goes around a cut link, over a slow one': {
+    ...inThreeRegions,
+    failures: [
+      { kind: 'cut', from: 'region 0', to: 'region 1', afterSeconds: 0 },
+      { kind: 'slow', from: 'region 0', to: 'region 2', roundTripMs: 800, afterSeconds: 0 },
+    ],
+  },
   'the leadership goes around a cut link': {
     ...inThreeRegions,
     failures: [{ kind: 'cut', from: 'region 0', to: 'region 1', afterSeconds: 0 }],

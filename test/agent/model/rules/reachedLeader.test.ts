@@ -1,6 +1,7 @@
 /** The leader is a member that the others reach, and no two rules pull at the leadership. */
 import { expect, test } from '@jest/globals';
 import fc from 'fast-check';
+import type { Diagnosis } from '#model/rules/diagnosis.ts';
 import { findBrakeEndMs } from '#model/rules/interventions.ts';
 import type { KnownMember } from '#model/rules/knownMembers.ts';
 import { awayAllowedMs, decideLeadership, type LeadershipFacts, slowAllowedMs } from '#model/rules/leadership.ts';
@@ -33,6 +34,9 @@ function findMove(ownId: string, members: readonly KnownMember[], more: Partial<
 const toHome: Links = { ba: 'closed', ca: 'closed' };
 const cut: Links = { ab: 'closed', ba: 'closed' };
 const withoutProbes = { peerPorts: undefined };
+const late = (more: Partial<Diagnosis> = {}): Changes => ({
+  c: { healthy: false, diagnosis: { condition: 'slow', isProgressing: true, ...more } },
+});
 
 test.each<[string, leader: string, readonly KnownMember[], to: string]>([
   ['leaves a home that no member can dial', 'a', listMembers(toHome), 'bc'],
@@ -62,6 +66,9 @@ test.each<[string, leader: string, readonly KnownMember[], to: string]>([
     listMembers(cut, { c: { healthy: false, reportsServing: true } }),
     'c',
   ],
+  ['goes to one that only waits for a slow leader', 'a', listMembers({ ...cut, ca: 'slow' }, late()), 'c'],
+  ['does not go to one that is late by its own fault', 'a', listMembers(cut, late({ cause: 'disk' })), ''],
+  ['does not go to one that is overloaded', 'a', listMembers(cut, late({ isLoaded: true })), ''],
   ['does not go to differing data', 'a', listMembers(cut, { c: { differs: true } }), ''],
   ['does not go to a silent agent', 'a', listMembers(cut, { c: { agentFault: 'silent' } }), ''],
 ])('the leadership %s', (_, leader, members, to) => {
