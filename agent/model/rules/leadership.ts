@@ -77,10 +77,11 @@ function decideForUnreachedLeader(facts: LeadershipFacts, own: KnownMember): Lea
   const { members, version, sinceMoveMs } = facts;
   if (compareVersions(version, moveLeaderFrom) < 0) return null;
   const cutOff = findClosedLinks(members).flatMap(({ from, to }) => (to === own && !from.isLearner ? from : []));
-  // No link to a new voter is missing before the others have probed it.
+  // No link to a new voter is missing before the others have probed it. But a voter that is cut off from the leader
+  // does not learn of a new one, so its probe must not be needed.
   const isReachedByMore = (member: KnownMember): boolean =>
     countMissingLinks(member, members) < cutOff.length &&
-    countOpenLinks(member, members) > countOpenLinks(own, members);
+    countOpenLinks(member, members) >= countOpenLinks(own, members);
   const to = chooseSuccessors('unreachedLeader', { ...facts, leaderId: own.id }, isReachedByMore);
   if (to.length === 0) return null;
   const reason = `${cutOff.map(nameMember).join(', ')} cannot connect to the peer port of the leader, ${nameMember(own)}`;

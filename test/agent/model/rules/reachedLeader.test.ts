@@ -59,6 +59,12 @@ test.each<[string, leader: string, readonly KnownMember[], to: string]>([
     listMembers({}, { c: { ...withoutProbes, unconnectedPeers: ['a'] } }),
     '',
   ],
+  [
+    'goes to a voter that joined after the cut',
+    'a',
+    listMembers(cut, { b: { healthy: false, peerPorts: { a: 'closed', b: 'open' } } }),
+    'c',
+  ],
   ['goes to a member that was relieved', 'a', listMembers(cut, { c: { relieved: true } }), 'c'],
   [
     'goes to one that only its own agent sees',
