@@ -160,9 +160,14 @@ export function listRecoveryWithout(seen: SeenCluster, { regions }: Silence): re
   return buildRecoveryWithout(seen, region);
 }
 
-/** A recovery refuses to give up a region whose Auto Scaling and EC2 answer. */
-function buildRecoveryWithout({ silent }: SeenCluster, region: string, condition = ''): readonly WayOut[] {
+/** A recovery refuses to give up a region whose Auto Scaling and EC2 answer, and needs EC2 in all others. */
+function buildRecoveryWithout(
+  { silent, withoutEc2 = [] }: SeenCluster,
+  region: string,
+  condition = '',
+): readonly WayOut[] {
   if (silent.some(({ service }) => service === 'Systems Manager')) return [];
+  if (withoutEc2.some((other) => other !== region)) return [];
   const goal = `plan a recovery that gives up ${region}${condition}`;
   const input = { giveUpRegion: region, dryRun: true };
   return [{ kind: 'recover', machine: 'RecoverCluster', input, goal, isFinal: true }];

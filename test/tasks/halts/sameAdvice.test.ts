@@ -11,7 +11,6 @@ import { readHaltFacts } from '../../../tasks/halts/haltFacts.ts';
 import { stubVariable } from '../../environment.ts';
 import { agent, healthy } from '../../infra/cli/status/healthy.ts';
 import { regionNames } from '../../infra/cli/status/inRegions.ts';
-import { readFreshSeed } from '../../seeds.ts';
 import { answer, awsError, groupWith, recordWith, useScriptedAws } from '../scriptedAws.ts';
 
 useScriptedAws();
@@ -60,6 +59,16 @@ const worlds: fc.Arbitrary<World> = fc.constantFrom([3], [5], [2, 1], [3, 2], [1
   const failing = layout.map((_, at) => fc.constantFrom<readonly string[]>(...(at === 0 ? [[]] : outages)));
   return fc.record({ layout: fc.constant(layout), hosts: fc.tuple(...hosts), failing: fc.tuple(...failing) });
 });
+
+/** The far voters serve. The one in the second region is detached, and EC2 does not answer there either. */
+const withUnseenQuorum: World = {
+  layout: [1, 1, 1],
+  hosts: [hostStates.terminated, hostStates.detached, hostStates.running].map((state, at) => {
+    const region = regionNames[at] ?? '';
+    return { ...state, number: at + 1, instanceId: `i-1110${at + 1}`, region, zone: `${region}${'abc'[at]}` };
+  }),
+  failing: [[], ['ec2', 'ssm'], ['ec2', 'ssm']],
+};
 
 function findLeader({ hosts }: World): Host | undefined {
   const running = hosts.filter(({ runsEtcd }) => runsEtcd);
@@ -151,7 +160,6 @@ const selectRecoveries = (ways: readonly WayOut[]) => ways.filter(({ kind }) => 
 test('the ways agree, name a way without a quorum, and never recover a cluster that serves', async () => {
   // `status` sets it.
   stubVariable('REGIONS', '');
-  const seed = readFreshSeed();
   const property = fc.asyncProperty(worlds, async (world) => {
     const instances = world.hosts.map(({ instanceId }) => instanceId);
     const lock = { cluster: 'etcd', item: 'lock', token: 4, holder, purpose: 'RotateInstances', instances } as const;
@@ -168,5 +176,5 @@ test('the ways agree, name a way without a quorum, and never recover a cluster t
     expect(serves).not.toBe(findLeader(world) === undefined);
     if (findLeader(world) !== undefined) expect(selectRecoveries(ofHalt)).toEqual([]);
   });
-  await fc.assert(property, { numRuns: 300, ...(seed !== null && { seed }) });
+  await fc.assert(property, { numRuns: 300, examples: [[withUnseenQuorum]] });
 });
