@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
 import fc from 'fast-check';
 import { stubVariable, unstubVariables } from './environment.ts';
-import { forAll } from './forAll.ts';
+import { forAll, seedProperties } from './forAll.ts';
 import { chooseSeeds } from './seeds.ts';
 
 let printed = '';
@@ -36,13 +36,15 @@ test('the printed command runs the fresh seeds of this file', () => {
   expect(chooseAt('')).toEqual(fresh);
 });
 
-test("a night's seed repeats the values of a property", () => {
+test('a property has the same values in each run, and others in each night', () => {
   function drawAt(night: string): readonly number[] {
     const values: number[] = [];
     stubVariable('NIGHT_SEED', night);
+    seedProperties();
     forAll(fc.integer(), (value) => values.push(value));
     return values;
   }
+  expect(drawAt('')).toEqual(drawAt(''));
   expect(drawAt('1')).toEqual(drawAt('1'));
   expect(drawAt('1')).not.toEqual(drawAt('2'));
 });

@@ -20,7 +20,9 @@ export const runsForEachChange = (file: string): boolean => kindOf(file) !== 'lo
 
 /** Whether `NIGHT_SEED` gives a file other cases. */
 export const takesSeeds = (file: string): boolean =>
-  /^import .*\/(seeds|forAll)\.ts';$/m.test(readFileSync(join(import.meta.dirname, '..', file), 'utf8'));
+  /^import .*(\/seeds\.ts|\/forAll\.ts|'fast-check)';$/m.test(
+    readFileSync(join(import.meta.dirname, '..', file), 'utf8'),
+  );
 
 /** Whether a file runs in simulated time, so that a busy machine cannot change its result. */
 export const isSimulated = (file: string): boolean => /^test\/simulation\/(?!conformance\/)/.test(file);

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach } from '@jest/globals';
 import * as errors from '../../agent/host/errors.ts';
 import { etcdVariables } from '../../agent/host/etcdProcess.ts';
+import { seedProperties } from '../forAll.ts';
 import { strictEnvironment, takeViolations } from '../strictAws.ts';
 import { runFinishers } from './lifecycle.ts';
 import { takeRefusedTargets } from './networkGuard.ts';
@@ -20,6 +21,7 @@ const file = join(tmpdir(), `aws-violations-${randomUUID()}`);
 Object.assign(process.env, strictEnvironment(file));
 // For the tests that start etcd themselves, whichever release.
 Object.assign(process.env, etcdVariables('etcd'));
+seedProperties();
 
 /** The test file's imports use this copy of the module. What it loads after a mock uses another one. */
 const errorModules = new Set([errors]);
