@@ -61,7 +61,8 @@ test.each<[string, keyof typeof losses, string, object, Partial<TestClusterOptio
   if (loss === 'dead host') await Promise.all(lost.map((id) => lose(cluster, id)));
   await sleep(minuteMs);
   // Two silent hosts were a quorum, and may have taken writes until they were terminated.
-  await succeeds(cluster.ended(await starterOf('RecoverCluster')(cluster, { confirm: loss === 'dead host' })));
+  const input = loss === 'dead host' ? { confirm: 'etcd' } : {};
+  await succeeds(cluster.ended(await starterOf('RecoverCluster')(cluster, input)));
   await until(async () => ((await groupOf(cluster)).suspended.length === 0 ? null : 'a process is suspended'));
 });
 
@@ -118,7 +119,7 @@ test.each<[string, string, object, Partial<TestClusterOptions>]>([
   await Promise.all(lost.map((id) => lose(cluster, id)));
   await sleep(minuteMs);
   // The silent members were a quorum, and may have taken writes until they were terminated.
-  await succeeds(cluster.ended(await starterOf('RecoverCluster')(cluster, { confirm: true })));
+  await succeeds(cluster.ended(await starterOf('RecoverCluster')(cluster, { confirm: 'etcd' })));
 });
 
 test('an upgrade continues if a host dies while another member loads its database for minutes', async () => {
