@@ -31,7 +31,9 @@ testWithBrowser('the page and the console show what is true at each point of an 
   expect(JSON.parse(planned.output ?? '').summary).toMatch(
     new RegExp(`^Dry run: nothing is changed.*${older} to ${newer}`),
   );
-  await page.getByRole('heading', { name: new RegExp(`^Dry run: Upgrade from ${older}`) }).waitFor();
+  await page.getByRole('button', { name: 'History' }).click();
+  await page.getByRole('link', { name: 'Dry run' }).click();
+  await page.getByRole('heading', { name: new RegExp(`Dry run: Upgrade from ${older}`) }).waitFor();
   await page.locator('.plan', { hasText: 'Plan: upgrade cluster' }).waitFor();
   await expectAnswers(page, { well: /Healthy/, member: /None/, toDo: /^No\./ });
   expect(await page.getByRole('button', { name: /^Plan again/ }).count()).toBe(0);
