@@ -67,7 +67,7 @@ test('all instances are stopped and started, and no write is lost', async () => 
     'three stopped instances',
     async () => (await cluster.localAws.instances()).filter(({ state }) => state === 'stopped').length === 3,
   );
-  await followAdvice(/are stopped.*deletes the data volumes within about \d+ minutes/);
+  await followAdvice(/are stopped.*data volumes are kept/);
   await settled(cluster, 3, 150_000);
   await expectAllWrites(traffic);
 });
