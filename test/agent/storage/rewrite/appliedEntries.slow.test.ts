@@ -66,15 +66,15 @@ test.each(cases)('etcd $version with $history', async ({ version, snapshotCount 
 
   const old = await start(first, [first]);
   const numbers = Array.from({ length: hasV2 ? 20 : 40 }, (_, number) => number);
-  for (const number of numbers) {
-    await write(first, version, `k${number}`, buildValue(number));
-    if (hasV2) await write(first, v2Client, `old${number}`, String(number));
-  }
   const dataDir = join(folder, first);
-  const lastIndex = readLogState(dataDir)?.lastIndex ?? 0;
-  // With the v2 API, the last entry is a small write, which the database does not hold.
-  const lastLargeIndex = hasV2 ? lastIndex - 1 : lastIndex;
-  await eventually('a commit of the database', async () => readAppliedIndexOrZero(dataDir) >= lastLargeIndex);
+  // The end of the log can be an entry that the database never holds: with the v2 API, etcd adds one twice a second.
+  let beforeLastLarge = 0;
+  for (const number of numbers) {
+    if (hasV2) await write(first, v2Client, `old${number}`, String(number));
+    beforeLastLarge = readLogState(dataDir)?.lastIndex ?? 0;
+    await write(first, version, `k${number}`, buildValue(number));
+  }
+  await eventually('a commit of the database', async () => readAppliedIndexOrZero(dataDir) > beforeLastLarge);
   // The database commits every 100 ms, so it usually lacks this write.
   await write(first, version, 'last', 'yes');
   const revision = await readRevision(first);
