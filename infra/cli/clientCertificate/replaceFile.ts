@@ -38,7 +38,7 @@ function withSuccessor(path: string, content: string, use: (fresh: string, targe
     const target = targetOf(path);
     // The name is unique, because the renewals of several clients may write the same ca.crt at once.
     const name = join(dirname(target), `.${basename(target)}.${randomUUID()}`);
-    // Whoever opens the file before it has its mode could read a private key later.
+    // A user who opens the file before its mode is set could read a private key later.
     const file = openSync(name, 'wx', before === undefined ? 0o666 : 0o600);
     fresh = name;
     try {
