@@ -60,6 +60,11 @@ export async function restoreData(
   if (raisesRevisionsTo === undefined && passesRevisions === 0 && revokesLeases === undefined && !clearsCorrupt)
     return [];
 
+  async function startOver(): Promise<void> {
+    rmSync(dataDir, { recursive: true, force: true });
+    await restoreStored();
+  }
+
   const problems: Problem[] = [];
   /** A cluster that serves is more important than watches and tokens. */
   async function restoreAgain(problem: string, error: Error): Promise<void> {
@@ -67,19 +72,17 @@ export async function restoreData(
     problems.push({ text: `${problem}: ${describeError(error)}`, heading: 'revisions-not-raised' });
     reports.set('revisions', problems);
     setTimeout(() => reports.set('revisions', []), shortfallsReportedMs).unref();
-    rmSync(dataDir, { recursive: true, force: true });
-    await restoreStored();
+    await startOver();
   }
 
   async function raise(): Promise<void> {
     const to = chooseRevisionAfterSurvivor(data, dataDir);
     if (to === undefined) return endOldWatches(basics, data, target, binary);
     await endOldWatches(basics, { ...data, raisesRevisionsTo: to }, target, binary).catch(async (error: Error) => {
-      if (error instanceof NotLoaded || error instanceof MachineUnfit) throw error;
+      rethrowLoadFailure(error);
       // No task has put the tool's release into the bucket. Without auth, the agent's own writes need none.
       log('revisions not raised by etcdutl', { error: describeError(error) }, 'warn');
-      rmSync(dataDir, { recursive: true, force: true });
-      await restoreStored();
+      await startOver();
       await endOldWatches(basics, data, target, binary);
     });
   }
@@ -87,7 +90,7 @@ export async function restoreData(
   const hasV3 = getMinorFacts(version).dataApi === 'v3';
   const revokes = hasV3 && revokesLeases !== undefined;
   await raise().catch(async (error: Error) => {
-    if (error instanceof NotLoaded || error instanceof MachineUnfit) throw error;
+    rethrowLoadFailure(error);
     const problem =
       'the revisions are not higher than before the recovery, so clients that continue a watch can miss events';
     await restoreAgain(problem, error);
@@ -109,6 +112,11 @@ export async function restoreData(
     return restoreAgain(problem, error);
   });
   return problems;
+}
+
+/** Another attempt with the same data on the same machine would fail in the same way. */
+function rethrowLoadFailure(error: Error): void {
+  if (error instanceof NotLoaded || error instanceof MachineUnfit) throw error;
 }
 
 /** Returns the member of a cluster with a new id. */
