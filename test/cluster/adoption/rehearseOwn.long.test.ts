@@ -50,6 +50,7 @@ test('a team rehearses an adoption to its end, and each refusal names its cause'
     });
   }
 
+  writeFileSync(join(old.folder, 'cross.crt'), forClients);
   await expectRefusal('lacks the CA of the old peers');
   await inOldFolder('cat peer-ca.crt >> old-ca.crt');
   await expectRefusal('do not trust the new CA for peers');
