@@ -153,7 +153,9 @@ describe('RotateInstances', () => {
     await eventually('the lock is held', async () => (await lockOf(cluster))?.holder === first);
     const second = await runRotation(cluster, { reason: 'two' });
     expect(second).toMatchObject({ status: 'FAILED', error: 'PreflightFailed' });
-    expect(second.cause).toContain(first);
+    expect(second.cause).toContain(
+      `RotateInstances (execution ${first.split(':').at(-1)}) has held the operation lock`,
+    );
     await succeeds(cluster.ended(first));
     const after = await groupOf(cluster);
     expect(after).toMatchObject(idle);
