@@ -106,7 +106,7 @@ testInAll('the command and `etcd-appliance status` report a stopped upgrade unti
   const halted = await status();
   expect(halted.code).toBe(1);
   expect(halted.stdout).toMatch(
-    new RegExp(String.raw`the upgrade from ${target} to 3\.5\.31 .* in the hop ${target} to 3\.5\.31 .*--resume`),
+    new RegExp(String.raw`the downgrade from ${target} to 3\.5\.31 .* in the hop ${target} to 3\.5\.31 .*--resume`),
   );
   expect(halted.stdout).toContain('docs/runbook.md#upgrade-halted');
   const resumed = await upgrade('--resume', '--json');
