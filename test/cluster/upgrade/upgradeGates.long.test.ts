@@ -1,7 +1,9 @@
 /** Conditions between two minors, which RollingUpgrade fulfils itself or reports. */
 import { afterEach, expect, test } from '@jest/globals';
+import { hasCheckpoints } from '#model/process/flags.ts';
 import { latestPatch } from '#model/versions/minors.ts';
 import { exchangeWithEtcd } from '../../../agent/clients/etcd/etcdHttp.ts';
+import { readArguments } from '../../../agent/host/processes.ts';
 import { read, write } from '../../../infra/local/rehearse/kv.ts';
 import { eventually, succeeds, type TestCluster } from '../support/cluster.ts';
 import { recovered, runRotation, upgrade } from '../support/executions.ts';
@@ -46,6 +48,10 @@ test('an upgrade to 3.6 fails with v2 keys and names them, unless the input asks
   const ofV2 = '2.3.8';
   await write(await address(), ofV2, 'color', 'green');
   await succeeds(upgrade(cluster, { to: latestPatch('3.5') }));
+  await eventually('the member serves after its restart for lease checkpoints', async () => {
+    const [member] = await settled(cluster, 1);
+    return hasCheckpoints(readArguments(member?.status?.etcd.pid ?? 0)) && read(await address(), ofV2, 'color');
+  });
   expect(await read(await address(), ofV2, 'color')).toBe('green');
   const refused = await upgrade(cluster, { to: latestPatch('3.6') });
   expect(refused).toMatchObject({ status: 'FAILED', error: 'UpgradeNotPossible' });
