@@ -90,9 +90,11 @@ test('the reading policy allows every command that changes nothing and reads no 
   expect(refusedTo('reader')).toEqual([]);
 });
 
-test('status also works with a policy that allows only the document for commands', async () => {
+test('status names the lacking document if a policy allows only that for commands', async () => {
   const earlier = JSON.parse(JSON.stringify(reading).replaceAll('agent-query', 'agent-command'));
-  expect(await stdoutOf(credentialsWith(cluster.localAws, 'earlier', earlier), 'status')).toContain('No problems');
+  const { code, stdout } = await start(credentialsWith(cluster.localAws, 'earlier', earlier), 'status').ended;
+  expect([code, stdout]).toEqual([1, expect.stringMatching(/is not authorized .*document\/etcd-etcd-agent-query/)]);
+  expect(access.needed('earlier').filter(({ resource }) => resource.endsWith('agent-command'))).toEqual([]);
 });
 
 test.each([
