@@ -69,8 +69,9 @@ const elsewhere = [
   /ReplaceRoute/,
   // The function of the other region's stack has deleted them first. Needed when one VPC is replaced.
   /^DeployTasks.* ec2:Delete(Route|VpcPeeringConnection) /,
-  // Needed in the update of a stack whose preflight lacks the property `Tls`, as before 1.3.
-  /ssm:GetParameter on .*\/outputs\/ClientEndpoints$/,
+  // Needed when the setting `tags` changes: test/tasks/deploy/connectRegions.test.ts.
+  / ec2:CreateTags /,
+  / ec2:DeleteTags /,
 ];
 
 describe('two regions', () => {
@@ -199,6 +200,8 @@ describe('two regions', () => {
     const named = unneeded.map(({ role, action, resource }) => `${role} ${action} on ${resource}`);
     expect(named.filter((one) => !elsewhere.some((other) => other.test(one)))).toEqual([]);
     for (const one of elsewhere) expect(named).toContainEqual(expect.stringMatching(one));
+    // A second statement with this action tags a new connection.
+    expect(granted.filter(({ action, needed }) => action === 'ec2:CreateTags' && needed())).toHaveLength(1);
     expect(recording.refused().filter((one) => !one.includes(' s3:ListBucket '))).toEqual([]);
   });
 });
