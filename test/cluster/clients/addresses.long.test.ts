@@ -2,7 +2,6 @@
 import { connect } from 'node:tls';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { lastingNames } from '#model/dns/endpointNames.ts';
-import { latestPatch } from '#model/versions/minors.ts';
 import { changedRecordSets } from '../../../infra/local/aws/route53/changes.ts';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';
 import { startClients } from '../support/clients.ts';
@@ -13,7 +12,8 @@ import { gone, settled, terminate, updateGroup } from '../support/group.ts';
 import { assemblyOf, lastOfOneZero } from '../support/olderSources.ts';
 import { updateToOneFour } from '../support/updates.ts';
 
-const options = { members: 3, etcd: latestPatch('3.5'), tls: true };
+/** Members of a later minor would restart for lease checkpoints, which 1.0 did not give them. */
+const options = { members: 3, etcd: '3.4.15', tls: true };
 const domain = 'etcd.etcd.internal';
 const ofOperator = { Name: `${domain}.`, Type: 'A' as const, TTL: 60, ResourceRecords: [{ Value: '127.0.0.99' }] };
 let cluster: TestCluster;
