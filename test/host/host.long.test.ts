@@ -13,13 +13,15 @@ import { layoutBelow } from '../../agent/host/layout.ts';
 import type { Description } from '../../agent/protocol.ts';
 import { read, write } from '../../infra/local/rehearse/kv.ts';
 import { supervisorContract } from '../agent/host/supervisorContract.ts';
-import { eventually, prepareTestCluster, statusOf, succeeds } from '../cluster/support/cluster.ts';
+import { eventually, prepareTestCluster, statusOf, succeeds, within } from '../cluster/support/cluster.ts';
 import { keepEndpoints, problemsNow } from '../cluster/support/commands.ts';
 import { drillEnded, reportOfDrill, startFreeze } from '../cluster/support/drills.ts';
 import { upgrade } from '../cluster/support/executions.ts';
 import { leaderFirst, settled, terminate } from '../cluster/support/group.ts';
 import { backedUp } from '../cluster/support/maintenance.ts';
 import { lastOfOneZero } from '../cluster/support/olderSources.ts';
+import { auditTrail } from '../cluster/support/record.ts';
+import { startedSince, startsOf } from '../cluster/support/upgrade.ts';
 import { hasTestFailed } from '../jest/lifecycle.ts';
 import type { Host } from './container.ts';
 import { node } from './guest.ts';
@@ -128,13 +130,25 @@ async function userDataEnded(host: Host): Promise<void> {
 }
 
 describe(`under the user data of ${lastOfOneZero}`, () => {
-  test('an agent update leaves etcd running', async () => {
-    await open(oldAssembly);
-    const processes = () => Promise.all(cluster.hosts().map((host) => property(host, 'etcd', 'MainPID')));
-    const before = await processes();
+  /** That release started etcd without lease checkpoints. Returns the planned restarts that add them. */
+  async function deployAndAwaitRestarts(): Promise<readonly string[]> {
     await deployCurrent();
+    const restarts = await within(180_000, 'the restarts for lease checkpoints', async () => {
+      const entries = (await auditTrail(cluster)).filter(({ what }) => /^etcd on \S+ restarted$/.test(what));
+      return entries.length >= 3 && entries;
+    });
     await settled(cluster, 3);
-    expect(await processes()).toEqual(before);
+    return restarts.map(({ what, why }) => `${what}: ${why}`);
+  }
+
+  test('an agent update leaves etcd running, except for one planned restart', async () => {
+    await open(oldAssembly);
+    const before = await startsOf(cluster);
+    const planned = cluster
+      .hosts()
+      .map(({ instanceId }) => `etcd on ${instanceId} restarted: its settings have changed`);
+    expect((await deployAndAwaitRestarts()).toSorted()).toEqual(planned.toSorted());
+    expect(await startedSince(cluster, before)).toEqual([1, 1, 1]);
     for (const host of cluster.hosts()) {
       await eventually('the release is accepted', () => host.sh(`ls ${agentReleases}/current.cjs`));
       expect((await healthy(host)).etcd.crashes).toBe(0);
@@ -143,7 +157,7 @@ describe(`under the user data of ${lastOfOneZero}`, () => {
 
   test('the new agent starts etcd after a kill, and after a reboot', async () => {
     await open(oldAssembly);
-    await deployCurrent();
+    await deployAndAwaitRestarts();
     const [host] = cluster.hosts() as [Host];
     await survives(host, async (before) => {
       await host.sh('systemctl kill --signal=KILL etcd');
