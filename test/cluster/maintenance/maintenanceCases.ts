@@ -79,7 +79,7 @@ test('it frees the lock of its own stopped rotation, but not that of an operator
   await stopAt(cluster, holder, 'Wait until a new member has joined');
   expect(await maintain(cluster, {})).toMatchObject({
     error: 'PreflightFailed',
-    cause: expect.stringContaining(holder),
+    cause: expect.stringContaining(`RotateInstances (execution ${holder.split(':').at(-1)})`),
   });
   expect(await lockOf(cluster)).toMatchObject({ holder });
 });

@@ -58,7 +58,7 @@ describe('RollingUpgrade', () => {
     await eventually('the lock is held', async () => (await lockOf(cluster))?.holder === first);
     const second = await upgrade(cluster, { to });
     expect(second).toMatchObject({ status: 'FAILED', error: 'PreflightFailed' });
-    expect(second.cause).toContain(first);
+    expect(second.cause).toContain(`RollingUpgrade (execution ${first.split(':').at(-1)})`);
     await succeeds(cluster.ended(first));
   });
 

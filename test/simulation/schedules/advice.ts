@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { problemsOf } from '../../../infra/cli/status/problems/findProblems.ts';
+import { nameExecution } from '../../../tasks/lock/decide/lockRules.ts';
 import { type AdvisedStart, listAdvisedStarts } from '../../cluster/support/advisedStarts.ts';
 import { readStatusHere } from '../../cluster/support/console.ts';
 import { clearLock, itemOf, lockOf } from '../../cluster/support/record.ts';
@@ -23,7 +24,7 @@ async function readAdvice({ cluster }: Scene): Promise<Advice> {
   for (const untilMs = Date.now() + patienceMs; ; await sleep(pollMs)) {
     const facts = await readStatusHere(cluster);
     const { holder, purpose } = facts.lock ?? {};
-    const halt = problemsOf(facts).find(({ text }) => holder !== undefined && text.includes(holder));
+    const halt = problemsOf(facts).find(({ text }) => holder !== undefined && text.includes(nameExecution(holder)));
     const starts = listAdvisedStarts(halt?.text ?? '');
     const offersUnlock = halt?.text.includes('run the command unlock') ?? false;
     // An instance that the lock keeps from joining, such as one that measures, waits for the operator.
