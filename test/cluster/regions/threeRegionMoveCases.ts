@@ -106,7 +106,6 @@ test('a resumed change removes no member until the second region has replaced a 
 });
 
 test('a resumed change ends with 1 + 1 + 1, and with the timing for the link between the far regions', async () => {
-  // A simulated TLS handshake takes one trip instead of four, so the agents measure a quarter of this.
   await setRoundTrip(cluster.localAws, 320, [second, third]);
   await stopRegionChangeAt(cluster, adding(third, 1, 1), stateNames.setTimingForTwo);
   const { timing, summary } = await change({ action: 'resume' });
