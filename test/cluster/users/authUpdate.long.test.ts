@@ -82,7 +82,9 @@ async function olderCluster(members: number, settings: object) {
     async deploy(given: Record<string, unknown>): Promise<void> {
       if (olderSettings !== null) await updateToOneFour(cluster, { etcdVersion: version, members, ...olderSettings });
       olderSettings = null;
-      await deployCluster(cluster.localAws, await prepareTestCluster({ ...options, settings: given }));
+      const outputs = await deployCluster(cluster.localAws, await prepareTestCluster({ ...options, settings: given }));
+      // The older stack has no document for the queries of `status`.
+      keepEndpoints({ ...cluster, outputs });
       await awaitUpdatedAgents(cluster);
     },
   };
@@ -154,9 +156,13 @@ testInGit('auth waits: it goes on waiting, also for a client that has come back 
     shop: await old.withCertificate('shop', '/shop/a'),
     'shop, by an added role': await old.withCertificate('shop', '/extra/a'),
   };
-  const waits = async () => (await problemsNow(cluster)).some(({ text }) => text.includes('have no user: billing'));
+  const namesBilling = ({ text }: { readonly text: string }) => text.includes('have no user: billing');
+  const waits = async () => (await problemsNow(cluster)).some(namesBilling);
   await old.deployOlder({ users, auth: true });
-  await eventually('the report of the older agent', waits);
+  // `status` reads no agent before 1.4.
+  await eventually('the report of the older agent', async () =>
+    (await cluster.members()).some(({ status }) => status?.problems.some(namesBilling)),
+  );
   await old.byHand(...ofOperator, { verb: 'grantRole', user: 'shop', role: 'extra' });
 
   await whileServed(clients, async () => {
