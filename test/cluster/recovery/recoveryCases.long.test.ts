@@ -5,21 +5,11 @@ import { createEtcdClient } from '../../../agent/clients/etcd/etcdClient.ts';
 import { createMemberNotes } from '../../../agent/duties/runtime/memberNotes.ts';
 import { read, write } from '../../../infra/local/rehearse/kv.ts';
 import { dnsAgrees } from '../support/afterScenario.ts';
-import {
-  archived,
-  countAt,
-  damaged,
-  etcd,
-  flipByte,
-  loseQuorum,
-  partDeleted,
-  terminateThroughEc2,
-  writeAll,
-} from '../support/archive.ts';
+import { archived, countAt, damaged, etcd, flipByte, loseQuorum, partDeleted, writeAll } from '../support/archive.ts';
 import { createdCluster, eventually, type TestCluster } from '../support/cluster.ts';
 import { recover, recovered } from '../support/executions.ts';
 import { gone, leaderFirst, type Member, rejoined, settled, terminate, updateGroup } from '../support/group.ts';
-import { loadDisk, savedDisk } from '../support/instanceFaults.ts';
+import { cutPower, loadDisk, savedDisk } from '../support/instanceFaults.ts';
 import { layoutOf } from '../support/instanceFiles.ts';
 import { itemOf, setInRecord } from '../support/record.ts';
 
@@ -57,7 +47,10 @@ test('after a total loss, a damaged archive is refused; confirmed, it has the wr
   await anotherBackup();
   await archived(cluster);
   await archived(cluster);
-  await terminateThroughEc2(cluster, await cluster.members());
+  // In a shutdown, each agent can store the last writes, and the log would not depend on the part that is damaged here.
+  const lost = (await cluster.members()).map(({ instanceId }) => instanceId);
+  await Promise.all(lost.map((instanceId) => cutPower(cluster.localAws, instanceId)));
+  for (const instanceId of lost) await gone(cluster, instanceId, 300_000);
   const repair = await partDeleted(cluster);
   expect((await recover(cluster, {})).cause).toContain('the archived log lacks the entry');
   await repair();
