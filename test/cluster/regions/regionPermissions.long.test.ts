@@ -45,10 +45,6 @@ const unused: typeof elsewhere = [
     why: "The leader's agent resumes suspended processes, and completes the hook of lost instances: regionFaults.long.test.ts.",
   },
   {
-    of: /^MemberRole\w* autoscaling:TerminateInstanceInAutoScalingGroup on arn:aws:autoscaling:eu-central-1:/,
-    why: 'An agent releases an instance that the group has kept: test/cluster/repair/stoppedInstances.long.test.ts, in one region.',
-  },
-  {
     of: /^UpgradeTasksRole\w* autoscaling:\w+ on arn:aws:autoscaling:eu-central-1:/,
     why: 'An upgrade that replaces the instances. For one region tested in permissions.long.test.ts.',
   },

@@ -34,6 +34,10 @@ export const elsewhere: readonly { readonly of: RegExp; readonly why: string }[]
     why: 'A cluster with capacity 0, or that is deleted: test/cluster/recovery/dormant.long.test.ts. The hook is renewed after a minute.',
   },
   {
+    of: /^MemberRole\w* autoscaling:TerminateInstanceInAutoScalingGroup /,
+    why: 'An instance that the group has kept: test/cluster/repair/stoppedInstances.long.test.ts.',
+  },
+  {
     of: /^MemberRole\w* autoscaling:SetInstanceHealth /,
     why: 'A first boot that fails: test/infra/cdk/members/firstBoot.slow.test.ts.',
   },
@@ -60,10 +64,6 @@ export const elsewhere: readonly { readonly of: RegExp; readonly why: string }[]
   {
     of: /^TlsTasksRole\w* ec2:DescribeInstances /,
     why: 'A halt in a cluster with several regions: test/tasks/aws/silentRegion.test.ts.',
-  },
-  {
-    of: /^RecoveryTasksRole\w* dynamodb:Query /,
-    why: 'A recovery of the newest state: test/cluster/recovery/lateArchive.long.test.ts.',
   },
   {
     of: /^RecoveryTasksRole\w* ec2:DescribeImages /,
