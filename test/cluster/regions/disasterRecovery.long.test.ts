@@ -221,6 +221,7 @@ test.each([
     await expectSuccess(runIn(source, home, `restore ${findInPage('npx etcd-appliance restore')}`));
     const rescued = readSavedKeys(source);
     expect(rescued.filter((key) => key.includes('late/'))).toHaveLength(5);
+    if (survivor) await Promise.all([home, second].map((region) => switchOff(source, region)));
     // Of the stacks with one name, the local AWS takes that of its first region.
     for (const stack of [
       ...(survivor ? ['etcd-etcd-peering', `etcd-etcd-${second}`] : []),
