@@ -76,10 +76,20 @@ function isPlannedChange({ operation, voters, problems }: VerdictFacts): boolean
   );
 }
 
-function describeServing({ serves, voters, awaitsAdoption }: VerdictFacts): string {
+/** etcd's alarms, under which a cluster with a leader refuses writes. */
+const refusingWrites: readonly Heading[] = ['no-space', 'data-marked-as-corrupt'];
+
+function describeClients({ serves, problems }: VerdictFacts): string {
+  if (serves === null) return 'it is not known whether clients are served';
+  if (!serves) return 'clients are not served';
+  const isReadOnly = problems.some(({ heading }) => refusingWrites.includes(heading));
+  return isReadOnly ? 'clients can read, but their writes fail' : 'clients are served';
+}
+
+function describeServing(facts: VerdictFacts): string {
+  const { voters, awaitsAdoption } = facts;
   if (awaitsAdoption) return 'clients are not served by the new instances yet';
-  const serving =
-    serves === null ? 'it is not known whether clients are served' : `clients are ${serves ? '' : 'not '}served`;
+  const serving = describeClients(facts);
   if (voters.length === 0) return serving;
   const count = (state: string): number => voters.filter((voter) => voter.state === state).length;
   const unknown = count('unknown') === 0 ? '' : `, ${count('unknown')} unknown`;

@@ -23,6 +23,8 @@ test.each<[string, Partial<VerdictFacts>, Verdict['level'], RegExp]>([
   ['a member joins after a loss', joining, 'degraded', /are served/],
   ['a drill has caused that', { ...joining, operation: 'Drill' }, 'degraded', /are served/],
   ['the disk is full', { problems: problems('no-space'), operation: 'RotateInstances' }, 'degraded', /Database full/],
+  ['etcd has the alarm NOSPACE', { problems: problems('no-space') }, 'degraded', /^clients can read, .*writes fail/],
+  ['etcd has the alarm CORRUPT', { problems: problems('data-marked-as-corrupt') }, 'degraded', /writes fail/],
   ['there is no quorum', { ...oneDown, serves: false }, 'down', /are not served/],
   ['nothing answers', { serves: null, voters: voters('unknown') }, 'unknown', /not known whether clients.* 1 unknown/],
   ['it is new', { serves: false, voters: [], problems: problems('bootstrap-failed') }, 'starting', /are not served\./],
