@@ -228,11 +228,17 @@ function ofGroup(facts: StatusFacts): Problem[] {
   const inService = instances.filter(({ lifecycleState }) => isInService(lifecycleState)).length;
   const problems: Problem[] = [];
   if (inService < desired) {
-    problems.push({ text: `${inService} of ${desired} instances are in service`, heading: 'instances-missing' });
+    const isBlocked = suspended.some(({ process }) => process === 'Launch');
+    const cause = isBlocked ? ', and the group launches none while its process Launch is suspended' : '';
+    problems.push({
+      text: `${inService} of ${desired} instances are in service${cause}`,
+      heading: 'instances-missing',
+    });
   }
   if (suspended.length > 0 && !operating(facts)) {
     const names = suspended.map(({ process }) => process).join(', ');
-    problems.push({ text: `suspended without a running operation: ${names}`, heading: 'processes-suspended' });
+    const text = `no operation runs, but processes of the Auto Scaling group are suspended: ${names}`;
+    problems.push({ text, heading: 'processes-suspended' });
   }
   return problems;
 }

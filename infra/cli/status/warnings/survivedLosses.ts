@@ -89,7 +89,7 @@ export function warnOfLayout(facts: StatusFacts): readonly Warning[] {
   const findings: string[] = [];
   if (now.spareVoters < intended.spareVoters)
     findings.push(
-      `the cluster survives ${describeLoss(now.spareVoters)}, but the settings intend ${intended.spareVoters}`,
+      `the cluster now survives ${describeLoss(now.spareVoters)}, and should survive ${describeLoss(intended.spareVoters)}`,
     );
   // Without a spare voter, every zone is critical.
   if (now.spareVoters > 0 && intended.criticalZones.length === 0)

@@ -367,6 +367,11 @@ const cases: readonly (readonly [string, Partial<StatusFacts>, Readonly<Record<s
     { 'database-near-quota': /near its quota: 90 % on i-00000001$/ },
   ],
   ['suspended processes', group({ suspended }), { 'processes-suspended': /AZRebalance/ }],
+  [
+    'an instance that cannot be launched',
+    group({ desired: 4, suspended: [{ process: 'Launch', reason: 'User suspended' }] }),
+    { 'member-missing': /3 of 4/, 'instances-missing': /3 of 4 .*Launch/, 'processes-suspended': /Launch/ },
+  ],
   ['suspended processes of an operation', { ...group({ suspended }), lock: lock(1) }, {}],
   [
     'a lock with an expired lease',
