@@ -19,6 +19,8 @@ The name of an alarm or an error works too, such as NoLeader.
 Without a heading, it prints the symptoms and the first steps.
 `;
 
+const whereOthersAre = `The other pages of the manual are in ${join(packageRoot, 'docs')}`;
+
 /** Accepts a heading, its anchor, or a link to it. */
 const anchorOf = (text: string) =>
   text
@@ -45,11 +47,11 @@ export function parse(args: readonly string[]): Invocation {
   if (text === undefined) {
     const likely = suggestHeadings(typed, headings).map(formatValue).join(' or ');
     const hint = likely === '' ? `'${command}' shows where to begin` : `Did you mean ${likely}?`;
-    throw refusal(`the runbook has no heading ${formatValue(heading)}. ${hint}`);
+    throw refusal(`the runbook has no heading ${formatValue(heading)}. ${hint}\n${whereOthersAre}`);
   }
   if (values.json) return printing(jsonText({ heading, text }));
   const explainLink = (link: string): string =>
-    `\nTo follow a link such as (${link}), run: ${command} set-the-cluster\n`;
+    `\nTo follow a link such as (${link}), run: ${command} set-the-cluster\n${whereOthersAre}\n`;
   const piped = `${text.trimEnd()}\n${explainLink('#set-the-cluster')}`;
   const shown = formatForTerminal(text) + explainLink('runbook set-the-cluster');
   return { text: piped, run: async () => print(isForPerson() ? shown : piped) };

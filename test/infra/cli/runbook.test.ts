@@ -1,5 +1,6 @@
 /** `etcd-appliance runbook` with what an operator has at hand: the name of an alarm, or some words. */
 import { globSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { headings } from '#model/reports/headings.ts';
 import { parseCommandLine } from '../../../infra/cli/commands.ts';
@@ -61,6 +62,12 @@ test.each([
   ['RollingUpgradeAbortd', 'upgrade-halted'],
 ])('%j gets the suggestion %s', async (typed, heading) => {
   await expect(parseCommandLine(['runbook', typed])).rejects.toThrow(heading);
+});
+
+test('a link to another page of the manual gets the folder of that page', async () => {
+  const folder = join(project, 'docs');
+  await expect(parseCommandLine(['runbook', 'docs/maintenance.md#images'])).rejects.toThrow(folder);
+  expect((await runCommand('runbook no-space', 'pipe')).stdout).toContain(folder);
 });
 
 test('a terminal gets no Markdown, and the same commands as a pipe', async () => {
