@@ -1,4 +1,5 @@
 /** Formats the reports of `top` as tables, for the terminal and the page, and as JSON. Pure. */
+import { commandLine } from '../../shared/options.ts';
 import { countText, table } from '../../shared/text.ts';
 import {
   beginningLines,
@@ -99,8 +100,8 @@ export function sizeSection({ atMs, revision, fileBytes, total, prefixes }: Size
       ],
     ],
     remarks: [
-      `The database has ${sizeText(fileBytes)}, with free pages and etcd's own data. A compaction drops the history.`,
-      'Keys of the v2 API are not in it. The command backup makes a newer backup.',
+      `At that time, the database had ${sizeText(fileBytes)}, with free pages and etcd's own data. A compaction drops the history.`,
+      `Later writes and keys of the v2 API are not counted. For today's sizes, first run '${commandLine('backup')}'.`,
     ],
     result: `Found ${countText(total.keys, 'key')} with ${sizeText(total.bytes)} in the newest backup.`,
   };
