@@ -1,6 +1,5 @@
 /** Refuses a deployment over a stack or an agent that is older than the oldest release which can be updated. */
-import { oldestUpdatable } from '#model/record/agentRelease.ts';
-import { compareVersions } from '#model/versions/versions.ts';
+import { isTooOld, oldestUpdatable } from '#model/record/agentRelease.ts';
 import { fallBackTo } from '../../agent/host/errors.ts';
 import type { Description } from '../../agent/protocol.ts';
 import { onceGranted } from '../aws/granted.ts';
@@ -51,11 +50,6 @@ async function listOlderAgents(ownRegion: string, document: string): Promise<rea
     return (await Promise.all(found)).flat();
   });
   return (await Promise.all(ofRegions)).flat();
-}
-
-/** @param agentVersion X.Y.Z, with or without the digits of its bundle */
-export function isTooOld(agentVersion: string): boolean {
-  return compareVersions(agentVersion.replace(/\+.*/, ''), `${oldestUpdatable}.0`) < 0;
 }
 
 /**

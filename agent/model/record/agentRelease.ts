@@ -1,4 +1,5 @@
 /** Rolls out the agent release of the last deployment: one instance at a time, and no further after a failure. Pure. */
+import { compareVersions } from '../versions/versions.ts';
 
 /** Item `agentRelease` of the cluster record. */
 export interface AgentReleaseRecord {
@@ -53,6 +54,11 @@ export const trialSeconds = 6 * 60;
 export const acceptedAfterSeconds = 2 * 60;
 /** The oldest release that this one is deployed over, and whose agents and executions work beside its own. */
 export const oldestUpdatable = '1.4';
+
+/** @param agentVersion X.Y.Z, with or without the digits of its bundle */
+export function isTooOld(agentVersion: string): boolean {
+  return compareVersions(agentVersion.replace(/\+.*/, ''), `${oldestUpdatable}.0`) < 0;
+}
 
 /** More than three trials: an agent that does not return in this time failed. */
 const releaseTurnMs = 20 * 60_000;
