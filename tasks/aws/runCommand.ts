@@ -160,10 +160,11 @@ async function send(instanceId: string, document: DocumentCall): Promise<Sent> {
   } catch (error) {
     // The instance has not registered yet, or has terminated. The policy may also deny access, because unregistered
     // instances have no tags.
-    if (!['InvalidInstanceId', 'AccessDeniedException'].includes((error as Error).name)) throw error;
+    const isDenied = (error as Error).name === 'AccessDeniedException';
+    if (!isDenied && (error as Error).name !== 'InvalidInstanceId') throw error;
     throw new Fault(
       'InstanceNotReachable',
-      `the instance ${instanceId} is not registered with Systems Manager in ${region}: ${describeError(error)}`,
+      `the instance ${instanceId} is not registered with Systems Manager in ${region}${isDenied ? ", or the caller's policy denies the command" : ''}: ${describeError(error)}`,
       {
         cause: error,
       },
