@@ -119,7 +119,7 @@ function describeLinks(links: Group): Problem {
   const sentences = [
     `${describePlace(first)} is broken${first.back === 'yes' ? ' in one direction' : ''}: ${describeEnds(links)}`,
     describeEffect(links),
-    `Check ${parts}the security groups and the network ACLs for port 2380, and replace no instance`,
+    `Check ${parts}the security groups and the network ACLs for ports 2379 and 2380, and replace no instance`,
   ];
   return { text: sentences.join('. '), heading: 'broken-link' };
 }
@@ -128,7 +128,7 @@ function describeEnds(links: Group): string {
   if (links[0].back !== 'no')
     return links.map(({ from, to }) => `${from.name} cannot connect to ${to.name}`).join(', and ');
   const pairs = new Set(links.map(({ from, to }) => [from.name, to.name].sort().join(' and ')));
-  return `there is no connection in either direction between ${[...pairs].join(', or between ')}`;
+  return `there is no connection in either direction between ${[...pairs].join(', nor between ')}`;
 }
 
 function describeEffect(links: Group): string {
