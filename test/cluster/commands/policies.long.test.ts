@@ -86,8 +86,14 @@ test('the reading policy allows every command that changes nothing and reads no 
   expect([group.instances, dns.verdict, unread]).toMatchObject([[answering, answering, answering], 'inSync', []]);
   expect(await stdoutOf(reader, 'list')).toMatch(/etcd-etcd .* ago +healthy/);
   const watch = `bootstrap --watch ${cluster.firstExecution}`;
-  for (const line of ['logs', 'backups', 'users', 'etcdctl', 'policy read', watch]) await stdoutOf(reader, line);
+  for (const line of ['logs', 'users', 'etcdctl', 'policy read', watch]) await stdoutOf(reader, line);
   expect(refusedTo('reader')).toEqual([]);
+
+  // The name of a part that was uploaded late does not prove its times. The command then tries to download it.
+  const backups = await start(reader, 'backups').ended;
+  const refused = refusedTo('reader');
+  expect([backups.code, refused.filter((line) => !/ s3:GetObject \S*\/log\//.test(line))]).toEqual([0, []]);
+  expect(backups.text.includes('policy operate')).toBe(refused.length > 0);
 });
 
 test('status names the lacking document if a policy allows only that for commands', async () => {
