@@ -20,9 +20,16 @@ export function alarmText(
   return [
     `etcd ${cluster}: ${problem} (docs/runbook.md#${heading})`,
     runbookUrl === undefined ? `Dashboard: ${dashboardUrl(cluster, home)}` : `Runbook: ${runbookUrl}#${heading}`,
+    ...listFirstSteps(cluster, home, heading),
+  ].join('\n\n');
+}
+
+/** The runbook's commands use the variables of these lines. */
+export function listFirstSteps(cluster: string, homeRegion: string, heading: Heading): readonly string[] {
+  return [
     'In the folder of your CDK app, run:',
-    `export CLUSTER=${cluster} AWS_REGION=${home} ETCD_APPLIANCE_STACK=${stackNames.home(cluster)}`,
+    `export CLUSTER=${cluster} AWS_REGION=${homeRegion} ETCD_APPLIANCE_STACK=${stackNames.home(cluster)}`,
     'npx etcd-appliance status',
     `npx etcd-appliance runbook ${heading}`,
-  ].join('\n\n');
+  ];
 }

@@ -13,6 +13,7 @@ import { CfnHealthCheck } from 'aws-cdk-lib/aws-route53';
 import type { Construct } from 'constructs';
 import type { Heading } from '#model/reports/headings.ts';
 import { notifyTopic } from '../monitoring/alarms.ts';
+import { listFirstSteps } from '../monitoring/alarmText.ts';
 import { agentMetric } from '../monitoring/metrics.ts';
 import { addWarmUp } from '../monitoring/missingData.ts';
 import type { Settings } from '../settings/settings.ts';
@@ -52,7 +53,8 @@ export class WatchStack extends Stack {
       // Without the link to the dashboard, whose metrics are in the home region.
       alarmDescription: [
         `etcd ${cluster}: the home region ${homeRegion} reports no leader, or nothing (docs/runbook.md#${heading})`,
-        runbookUrl === undefined ? `npx etcd-appliance runbook ${heading}` : `Runbook: ${runbookUrl}#${heading}`,
+        ...(runbookUrl === undefined ? [] : [`Runbook: ${runbookUrl}#${heading}`]),
+        ...listFirstSteps(cluster, homeRegion, heading),
       ].join('\n\n'),
     });
     // The health check reports a failure until a new cluster has its first leader.

@@ -126,6 +126,8 @@ test('an alarm in us-east-1 watches the home region, and a copy in the second re
     Dimensions: [{ Name: 'HealthCheckId', Value: { Ref: id } }],
     TreatMissingData: 'breaching',
     AlarmActions: [outsideAlarmTopicArn],
+    // The commands of its section in the runbook use these variables.
+    AlarmDescription: Match.stringLikeRegexp('export CLUSTER=etcd AWS_REGION=eu-west-1 '),
   });
   Annotations.fromStack(stack).hasInfo('*', Match.stringLikeRegexp('copyRegion is eu-central-1.*Prefer'));
 });
