@@ -43,13 +43,14 @@ function describeVoters({ instances, region }: RegionStatus): readonly string[] 
   if (voters === undefined) return [];
   const here = voters.filter(({ name }) => instances.some(({ instanceId }) => instanceId === name)).length;
   const count = `${here} of ${voters.length} are in ${region}, and the quorum is ${quorum(voters.length)}.`;
-  return [here >= quorum(voters.length) ? count : `${count} Run this command for each other region too.`];
+  const limit = 'This status checks no other voter, so read that of each other region too.';
+  return [here >= quorum(voters.length) ? count : `${count} ${limit}`];
 }
 
 function describeExpiry({ certificatesExpireAt, at, region, homeRegion }: RegionStatus): readonly string[] {
   if (certificatesExpireAt === null) return [];
   const leftMs = Date.parse(certificatesExpireAt) - Date.parse(at);
-  const when = leftMs > 0 ? `expires in ${durationText(leftMs)}` : 'has expired';
+  const when = leftMs > 0 ? `expires in ${durationText(leftMs)}, at ${certificatesExpireAt}` : 'has expired';
   return [`The first one in ${region} ${when}. Only the signer in ${homeRegion} can renew them.`];
 }
 

@@ -47,7 +47,7 @@ test('it names a leader in another region, and the certificate that expires firs
     reporting(3, { tls: { endsAt: early, names: [] } }),
   );
   expect(status.certificatesExpireAt).toBe(early);
-  expect(status.text).toMatch(new RegExp(`${late}.*${early}.*${leader}, in another region.* 24 h`));
+  expect(status.text).toMatch(new RegExp(`${late}.*${early}.*${leader}, in another region.* 24 h.*${early}`));
 });
 
 test('members that are no quorum by themselves point to the other regions', () => {
