@@ -20,7 +20,7 @@ import type { GroupFacts, InstanceFacts, StatusFacts, Warning } from '../facts.t
 export type HostFacts = Pick<StatusFacts, 'at' | 'group'>;
 type Instances = readonly InstanceFacts[];
 
-export const hostActionsPage = 'docs/maintenance.md#actions-in-the-ec2-console';
+const hostActionsPage = 'docs/maintenance.md#actions-in-the-ec2-console';
 
 /** @param reason EC2's StateTransitionReason */
 export function parseEc2State(state: string, reason = ''): Pick<InstanceFacts, 'state' | 'stoppedAt'> {

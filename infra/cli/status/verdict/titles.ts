@@ -29,6 +29,7 @@ const warningTitles: Readonly<Record<string, string>> = {
   'docs/archive.md#when-a-restore-has-succeeded': 'Last restore incomplete',
   'docs/backup-and-restore.md#clone-a-cluster': 'Clone has older data',
   'docs/certificates.md#replacing-the-authority': 'CA rotation unfinished',
+  'docs/commands.md#survived-losses': 'Less redundancy than intended',
   'docs/database.md#comparisons': 'Data comparisons are costly',
   'docs/database.md#memory': 'Memory not tuned',
   'docs/maintenance.md#actions-in-the-ec2-console': 'Unused or unhealthy instance',

@@ -13,7 +13,6 @@ import { assessCluster } from '../../../../tasks/cluster/decide/clusterPicture.t
 import { countText } from '../../shared/text.ts';
 import type { StatusFacts, Warning } from '../facts.ts';
 import { operating } from '../problems/findProblems.ts';
-import { hostActionsPage } from '../problems/hosts.ts';
 
 /** The field `survives` of `status --json`. A voter whose agent does not answer counts if another member reaches it. */
 export interface SurvivedLosses {
@@ -103,7 +102,8 @@ export function warnOfLayout(facts: StatusFacts): readonly Warning[] {
     findings.push(`the desired capacity is even: ${desired} members tolerate no more failures than ${desired - 1}`);
   findings.push(...listUnbalancedUnderLock(facts, now.voters));
   if (findings.length === 0) return [];
-  return [{ text: `${findings.join('; ')}. ${adviseOnLayout(facts, now, planned.length)}`, page: hostActionsPage }];
+  const text = `${findings.join('; ')}. ${adviseOnLayout(facts, now, planned.length)}`;
+  return [{ text, page: 'docs/commands.md#survived-losses' }];
 }
 
 /** Returns a finding for each region in which Auto Scaling would move a member, if the lock did not forbid that. */
