@@ -141,7 +141,7 @@ describe('what the cluster survives', () => {
     ['aab', [3], 3, { members: 1, anyZone: false }, /2 of 3 members are in eu-west-1a/],
     ['ab', [3], 3, { members: 0, anyZone: false }, /no member.*from 2 to 3/],
     ['aabc', [3], 3, { members: 1, anyZone: false }, /2 of 4.*even/],
-    ['abc', [5], 3, { members: 1, anyZone: true }, /intend 2/],
+    ['abc', [5], 3, { members: 1, anyZone: true }, /should survive the loss of 2 members/],
     ['abcxy', [3, 2], 3, { members: 2, anyZone: true, secondRegion: true }, /^$/],
     ['abxyz', [3, 2], 3, { members: 2, anyZone: true, secondRegion: false }, /loss of eu-central-1/],
     ['abcx', [3, 0], 3, { members: 1, anyZone: true, secondRegion: true }, /capacity in eu-central-1 from 1 to 0,/],
