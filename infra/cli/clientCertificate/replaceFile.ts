@@ -1,10 +1,12 @@
 /** Replaces a file that a running program reads: the program sees the old or the new content, also after a crash. */
+import { execFileSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import {
   closeSync,
   fchmodSync,
   fchownSync,
   fsyncSync,
+  ftruncateSync,
   lstatSync,
   openSync,
   readlinkSync,
@@ -17,7 +19,7 @@ import {
 import { basename, dirname, join, resolve } from 'node:path';
 import { sync } from '../../../agent/host/files.ts';
 
-/** Keeps the mode and the owner of the file. A symbolic link stays, and its target is replaced. */
+/** Keeps who can read and write the file. A symbolic link stays, and its target is replaced. */
 export function replaceFile(path: string, content: string): void {
   withSuccessor(path, content, (fresh, target) => {
     renameSync(fresh, target);
@@ -44,6 +46,7 @@ function withSuccessor(path: string, content: string, use: (fresh: string, targe
     try {
       if (before !== undefined) {
         fchownSync(file, before.uid, before.gid);
+        if (favoursGroup(before.mode)) copyAcl(target, name, file);
         fchmodSync(file, before.mode);
       }
       writeFileSync(file, content);
@@ -58,6 +61,15 @@ function withSuccessor(path: string, content: string, use: (fresh: string, targe
   } finally {
     if (fresh !== undefined) rmSync(fresh, { force: true });
   }
+}
+
+/** With an ACL, the mode's bits for the group are the ACL's mask. Without it, they open the file to its group (acl(5)). */
+const favoursGroup = (mode: number): boolean => ((mode >> 3) & ~mode & 0o7) !== 0;
+
+/** Node has no call for ACLs. `cp -p` copies one, together with the content. */
+function copyAcl(from: string, to: string, file: number): void {
+  execFileSync('cp', ['-p', resolve(from), resolve(to)], { stdio: 'pipe' });
+  ftruncateSync(file);
 }
 
 /** Follows symbolic links, also to a file that does not exist yet. */

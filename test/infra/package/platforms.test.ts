@@ -72,8 +72,8 @@ test('the CDK app and the commands for AWS reach no file of the Linux kernel, an
   const code = outputFiles.map(({ text }) => text).join('\n');
   expect(code.match(/.*\/(proc|sys)\b.*/g)).toBeNull();
   const started = [...code.matchAll(/(?<![.\w])(?:spawn|exec|execFile)(?:Sync)?\d*(?:\)\(|\(|(?=\)))\s*([^,\n]*)/g)];
-  // `program` is the user's etcdctl. tar only gets options that BSD's has too.
+  // `program` is the user's etcdctl. cp and tar only get options that BSD's have too.
   expect(new Set(started.map(([, program]) => program))).toEqual(
-    new Set(['process.execPath', 'findNode24()', 'program', '"git"', '"npm"', '"tar"']),
+    new Set(['process.execPath', 'findNode24()', 'program', '"cp"', '"git"', '"npm"', '"tar"']),
   );
 });
