@@ -170,8 +170,10 @@ describe('the deletion of a cluster of 2 + 2 + 1', () => {
     );
     // The stack deletes the connection only without members, as above. It replaces a route after the loss of a connection.
     expect(granted.length).toBeGreaterThan(unneeded.length);
-    expect(
-      unneeded.map(({ grant }) => nameOf(grant)).filter((name) => !/ ec2:(Delete|ReplaceRoute)/.test(name)),
-    ).toEqual([]);
+    const others = unneeded
+      .map(({ grant }) => nameOf(grant))
+      .filter((name) => !/ ec2:(Delete|ReplaceRoute)/.test(name));
+    // One of the two grants is for a change of the setting `tags`: test/tasks/deploy/connectRegions.test.ts.
+    expect(others).toEqual([expect.stringContaining(' ec2:CreateTags ')]);
   });
 });
