@@ -51,7 +51,7 @@ function describeExpiry({ certificatesExpireAt, at, region, homeRegion }: Region
   if (certificatesExpireAt === null) return [];
   const leftMs = Date.parse(certificatesExpireAt) - Date.parse(at);
   const when = leftMs > 0 ? `expires in ${durationText(leftMs)}, at ${certificatesExpireAt}` : 'has expired';
-  return [`The first of a member in ${region} ${when}. Only the signer in ${homeRegion} can renew them.`];
+  return [`Among the members in ${region}, the first ${when}. Only the signer in ${homeRegion} can renew them.`];
 }
 
 function describeVerdict({ serves, cluster, region }: RegionStatus): string {
