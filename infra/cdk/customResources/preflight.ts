@@ -29,6 +29,8 @@ export interface PreflightProps extends Omit<DeployFunction, 'role' | 'scheduleR
   readonly probe?: IConstruct;
 }
 
+type CheckedPlace = Pick<Region, 'region' | 'vpcId'>;
+
 export interface Preflight {
   /** EC2 instance type of the members. */
   readonly instanceType: string;
@@ -104,24 +106,24 @@ export function createPreflight(scope: Stack, props: PreflightProps): Preflight 
     }),
     ...(isHome && buildAddressProperties(settings)),
   };
+  const checkedPlaces = [{ ...place, region: scope.region }, ...(isHome ? (settings.regions ?? []).slice(1) : [])];
   const resource = create('Preflight', {
     properties,
     grant: joined(
       grantOf('readRecord', resources),
-      // One statement: the policies of all custom resources share the 10,240 characters of their role (IAM quotas).
+      // Few statements: the policies of all custom resources share the 10,240 characters of their role (IAM quotas).
       allowing(
         { actions: readingAccount.statements.flatMap(({ actions }) => actions), resources: ['*'] },
         ...readingAccount.wildcards,
       ),
-      ...(place.vpcId === undefined
-        ? []
-        : [readingVpc(scope, scope.region, place.vpcId), readingZone(scope, settings)]),
+      readingVpcs(scope, checkedPlaces),
+      ...(place.vpcId === undefined ? [] : [readingZone(scope, settings)]),
       // For tasks/aws/functionSize.ts. Without `iam:PassRole`, the function cannot give itself another role.
       ...(isHome ? [allowing({ actions: ['lambda:UpdateFunctionConfiguration'], resources: [functionArn] })] : []),
-      ofNames(scope, names),
+      readingRoles(scope, cluster, checkedPlaces),
+      readingStorage(scope, names),
       sendingDocument(resources, queryDocumentName(cluster)),
       ...(isHome && resources.regions.length > 1 ? [readingFarVpcs(scope, settings)] : []),
-      ...(isHome ? (settings.regions ?? []).slice(1).map((far) => readingFar(scope, cluster, far)) : []),
       unprotecting(scope),
     ),
   });
@@ -212,10 +214,15 @@ function readingFarVpcs(scope: Stack, { cluster, regions }: Settings): Grant {
   return allowing({ actions: ['ssm:GetParameter'], resources });
 }
 
-function readingVpc(scope: Stack, region: string, resourceName: string): Grant {
-  const vpc = scope.formatArn({ service: 'ec2', region, account: '*', resource: 'vpc', resourceName });
+function readingVpcs(scope: Stack, places: readonly CheckedPlace[]): Grant {
+  const resources = places.flatMap(({ region, vpcId: resourceName }) =>
+    resourceName === undefined
+      ? []
+      : scope.formatArn({ service: 'ec2', region, account: '*', resource: 'vpc', resourceName }),
+  );
+  if (resources.length === 0) return joined();
   return allowing(
-    { actions: ['ec2:DescribeVpcAttribute'], resources: [vpc] },
+    { actions: ['ec2:DescribeVpcAttribute'], resources },
     {
       resource: /^Resource::arn:<AWS::Partition>:ec2:.*:\*:vpc\//,
       reason: 'The ARN of a shared VPC has the account of its owner.',
@@ -236,19 +243,20 @@ function readingZone(scope: Stack, { hostedZone: { id }, regions }: Settings): G
   return allowing({ actions: ['route53:GetHostedZone'], resources: [zone] });
 }
 
-function readingFar(scope: Stack, cluster: string, { region, vpcId }: Region): Grant {
-  const ofRole = ofNames(scope, { table: null, bucket: null, role: memberRoleName(cluster, region) });
-  return vpcId === undefined ? ofRole : joined(ofRole, readingVpc(scope, region, vpcId));
+/** Permission to check whether the members' roles exist. */
+function readingRoles(scope: Stack, cluster: string, places: readonly CheckedPlace[]): Grant {
+  const resources = places.map(({ region }) =>
+    scope.formatArn({ service: 'iam', region: '', resource: 'role', resourceName: memberRoleName(cluster, region) }),
+  );
+  return allowing({ actions: ['iam:GetRole'], resources });
 }
 
-/** Permissions to check whether resources with these names exist. */
-function ofNames(scope: Stack, names: Readonly<Record<'table' | 'bucket' | 'role', string | null>>): Grant {
-  const { table, bucket, role } = names;
+/** Permissions to check whether a table and a bucket with these names exist. */
+function readingStorage(scope: Stack, { table, bucket }: Readonly<Record<'table' | 'bucket', string | null>>): Grant {
   const reading = (action: string, arn: ArnComponents) => [
     allowing({ actions: [action], resources: [scope.formatArn(arn)] }),
   ];
   return joined(
-    ...(role ? reading('iam:GetRole', { service: 'iam', region: '', resource: 'role', resourceName: role }) : []),
     ...(table
       ? reading('dynamodb:DescribeTable', { service: 'dynamodb', resource: 'table', resourceName: table })
       : []),
