@@ -14,6 +14,7 @@ import { describeError, fallBackTo } from '../../agent/host/errors.ts';
 import { type CommandEnvelope, type CommandName, type CommandReply, encodeCommand } from '../../agent/protocol.ts';
 import { createAccountCache } from './clients.ts';
 import { environment } from './environment.ts';
+import { isDenied } from './granted.ts';
 import { readGroup } from './group.ts';
 import { repeatWhile } from './passingErrors.ts';
 import { readActiveRegions } from './record.ts';
@@ -160,11 +161,11 @@ async function send(instanceId: string, document: DocumentCall): Promise<Sent> {
   } catch (error) {
     // The instance has not registered yet, or has terminated. The policy may also deny access, because unregistered
     // instances have no tags.
-    const isDenied = (error as Error).name === 'AccessDeniedException';
-    if (!isDenied && (error as Error).name !== 'InvalidInstanceId') throw error;
+    if (!['InvalidInstanceId', 'AccessDeniedException'].includes((error as Error).name)) throw error;
+    const otherCause = isDenied(error as Error) ? ", or the caller's policy denies the command" : '';
     throw new Fault(
       'InstanceNotReachable',
-      `the instance ${instanceId} is not registered with Systems Manager in ${region}${isDenied ? ", or the caller's policy denies the command" : ''}: ${describeError(error)}`,
+      `the instance ${instanceId} is not registered with Systems Manager in ${region}${otherCause}: ${describeError(error)}`,
       {
         cause: error,
       },

@@ -74,7 +74,6 @@ export function createPreflight(scope: Stack, props: PreflightProps): Preflight 
   const names = {
     table: createsStorage ? tableName(cluster) : null,
     bucket: isHome ? bucketName(cluster, scope.region, scope) : null,
-    role: memberRoleName(cluster, scope.region),
   };
   const properties: Record<string, string> = {
     Members: String(place.members),
@@ -96,7 +95,7 @@ export function createPreflight(scope: Stack, props: PreflightProps): Preflight 
     Table: names.table ?? '',
     Bucket: '',
     ...(names.bucket !== null && { [createsStorage ? 'Bucket' : 'ImportedBucket']: names.bucket }),
-    Role: names.role,
+    Role: memberRoleName(cluster, scope.region),
     Stages: JSON.stringify(props.stages),
     ...(isHome && {
       ...formatEntries('RegionEntries', settings.regions),

@@ -1,18 +1,15 @@
 /** Who can read a key after its file was replaced. */
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { replaceFile } from '../../../../infra/cli/clientCertificate/replaceFile.ts';
-import { onTestFinished } from '../../../jest/lifecycle.ts';
+import { newFolder } from '../../../folders.ts';
 import { requireProgram } from '../../../packages.ts';
 
 test('a key that an ACL opens to one user stays open to that user, and closed to its group', () => {
   requireProgram('setfacl', 'the test of replaced keys', 'acl');
-  const folder = mkdtempSync(join(tmpdir(), 'acl-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  const key = join(folder, 'app.key');
+  const key = join(newFolder(), 'app.key');
   writeFileSync(key, 'the old key, which is longer', { mode: 0o600 });
   execFileSync('setfacl', ['--modify', 'user:4321:r', key]);
 
