@@ -79,8 +79,9 @@ export function createDatabaseSpace(context: AgentContext): DatabaseSpace {
       await compactEarly(context, requireOwnPeer(state).version, step.revision, 'etcd has the alarm NOSPACE');
       compacted = { revision: step.revision, atMs: clock.monotonicMs() };
     }
-    const member = members.find(({ memberId }) => step.action === 'defragment' && memberId === step.memberId);
-    if (member !== undefined) await defragmentation.run(member, 'etcd has the alarm NOSPACE');
+    if (step.action !== 'defragment') return;
+    const member = members.find(({ memberId }) => memberId === step.memberId);
+    if (member !== undefined) await defragmentation.run(member, step.dataBytes);
   }
 
   async function disarm(alarms: readonly RaisedAlarm[], why: string, state: ClusterState): Promise<void> {

@@ -22,17 +22,21 @@ export interface Defragmentation {
    * may be pending.
    */
   stored(state: ClusterState): Promise<readonly MemberDatabase[]>;
-  /** Defragments one member, unless another one is being changed, or the quorum needs this one. */
-  run(member: MemberDatabase, reason: string): Promise<void>;
+  /**
+   * Defragments one member, unless another one is being changed, or the quorum needs this one.
+   * @param dataBytes what should be left of its database; null: unknown
+   */
+  run(member: MemberDatabase, dataBytes: number | null): Promise<void>;
 }
 
 const callTimeoutMs = 1_500;
 /** How long the turn is held. The member then does not answer, which prevents all other changes. */
 const keepTurnMs = 10_000;
+const why = 'etcd has the alarm NOSPACE';
 
 export function createDefragmentation(context: AgentContext): Defragmentation {
   const { record, turns, readClusterView, log, tuning, clock } = context;
-  const defragmentedAtMs = new Map<string, number>();
+  const latest = new Map<string, { readonly atMs: number; readonly dataBytes: number | null }>();
 
   async function readDatabase(state: ClusterState, member: KnownMember) {
     const { id: memberId, name, foreign } = member;
@@ -42,21 +46,22 @@ export function createDefragmentation(context: AgentContext): Defragmentation {
     const client = peer === undefined ? null : createEtcdClient({ ...peer, timeoutMs: callTimeoutMs });
     const free = await readFreeSpace(context, name);
     const streams = peer && (await readSnapshotStreams(peer.address, callTimeoutMs));
+    const { atMs = Number.NEGATIVE_INFINITY, dataBytes = null } = latest.get(memberId) ?? {};
     return {
       memberId,
       name,
       healthy: peer?.healthy ?? false,
       isLeader: memberId === state.leaderId,
       database: (await client?.database(quota).catch(fallBackTo(null))) ?? null,
-      sinceDefragmentedMs: clock.monotonicMs() - (defragmentedAtMs.get(memberId) ?? Number.NEGATIVE_INFINITY),
+      sinceDefragmentedMs: clock.monotonicMs() - atMs,
+      ...(dataBytes !== null && { defragmentedDataBytes: dataBytes }),
       ...(foreign && { foreign }),
       ...(free && { freeBytes: free.bytes }),
       ...(streams && countStreams(streams) > 0 && { sendsSnapshot: true }),
     };
   }
 
-  async function defragment(peer: Peer, { name, memberId, database: before }: MemberDatabase, why: string) {
-    defragmentedAtMs.set(memberId, clock.monotonicMs());
+  async function defragment(peer: Peer, { name, database: before }: MemberDatabase) {
     log('defragmentation begins', { member: name, reason: why });
     await createEtcdClient({ ...peer, timeoutMs: getDefragmentationTimeoutMs(before) }).defragment();
     const after = await createEtcdClient({ ...peer, timeoutMs: callTimeoutMs }).database(before?.quotaBytes);
@@ -66,7 +71,7 @@ export function createDefragmentation(context: AgentContext): Defragmentation {
 
   return {
     stored: (state) => Promise.all(state.members.map((member) => readDatabase(state, member))),
-    async run(member, reason) {
+    async run(member, dataBytes) {
       let running: Promise<Error | null> = Promise.resolve(null);
       const { busy } = await turns.take(`defragment ${member.name}`, async (turn) => {
         const unchanged = { changed: false, result: null };
@@ -80,7 +85,8 @@ export function createDefragmentation(context: AgentContext): Defragmentation {
         if (whyNotStop('defragmentationWithoutSpace', { ownId: member.memberId, members: state.members }) !== null)
           return unchanged;
         turn.check();
-        running = defragment(peer, member, reason).then(
+        latest.set(member.memberId, { atMs: clock.monotonicMs(), dataBytes });
+        running = defragment(peer, member).then(
           () => null,
           (error: Error) => error,
         );

@@ -41,14 +41,17 @@ export type SpaceStep = { readonly says: string } & (
   | { readonly action: 'wait' }
   | { readonly action: 'disarm'; readonly alarms: readonly RaisedAlarm[] }
   | { readonly action: 'compact'; readonly revision: number }
-  | { readonly action: 'defragment'; readonly memberId: string }
+  | { readonly action: 'defragment'; readonly memberId: string; readonly dataBytes: number | null }
 );
 
 /** Prevents a cluster that fills up again at once from alternating between both states. */
 const betweenDisarmsMs = 300_000;
 /** A busy member may have the full database. A member that is down must not block the writes for longer. */
 const silentAllowedMs = 60_000;
+/** The same data would give the same file. */
 const retryDefragmentationMs = 300_000;
+/** Share of the quota by which the data must shrink to be worth a defragmentation before that time. */
+const shrunkBy = 0.02;
 /** Assumption for releases before 3.4, which do not report what a defragmentation would free. */
 const defragmentBlindlyAgainMs = 3_600_000;
 /** Each member frees compacted history in batches. */
@@ -114,6 +117,12 @@ const waitForSizes = wait('waiting for the members to report the size of their d
 const wouldShrink = ({ database, oversize }: FullMember): boolean =>
   database.inUseBytes === null ? oversize !== null : wouldHaveSpace(database);
 
+/** Whether keys or history were removed since the member's last defragmentation. */
+function hasDataShrunk({ database, defragmentedDataBytes }: FullMember): boolean {
+  if (database.inUseBytes === null || defragmentedDataBytes === undefined) return false;
+  return defragmentedDataBytes - database.inUseBytes >= shrunkBy * database.quotaBytes;
+}
+
 /** Defragments free space before it compacts any history, and compacts only if the data is the cause. */
 function decideHowToFreeSpace(facts: SpaceFacts): SpaceStep {
   const { members, compacts, floor, compacted } = facts;
@@ -125,7 +134,7 @@ function decideHowToFreeSpace(facts: SpaceFacts): SpaceStep {
   const findMemberToDefragment = (againMs: number, suits: (member: FullMember) => boolean) =>
     full
       .filter((member) => member.healthy && !member.sendsSnapshot)
-      .filter((member) => suits(member) && member.sinceDefragmentedMs >= againMs)
+      .filter((member) => suits(member) && (member.sinceDefragmentedMs >= againMs || hasDataShrunk(member)))
       .sort((a, b) => Number(a.isLeader) - Number(b.isLeader))
       .sort((a, b) => Number(whyNoSpaceForCopy(a) !== null) - Number(whyNoSpaceForCopy(b) !== null))[0];
   const done = compacted === null ? '' : `compacted to revision ${compacted.revision}, `;
@@ -162,6 +171,7 @@ function planDefragmentation(next: FullMember, { members, paused }: SpaceFacts, 
   return {
     action: 'defragment',
     memberId: next.memberId,
+    dataBytes: next.database.inUseBytes,
     says: `${done}${describeCause(next)}defragmenting ${next.name}`,
   };
 }

@@ -15,6 +15,8 @@ export interface MemberDatabase {
   readonly database: DatabaseSize | null;
   /** Milliseconds since this agent last defragmented it; infinite: never. */
   readonly sinceDefragmentedMs: number;
+  /** The size of the data, as judged before that defragmentation. Absent: unknown. */
+  readonly defragmentedDataBytes?: number;
   /** This cluster did not start the member, so its agents do not defragment it. */
   readonly foreign?: boolean;
   /** Of its data volume. Absent: unknown. */

@@ -32,10 +32,7 @@ test.each([
       readClusterView: async () => ({ state: { members, peers } }),
     }),
   );
-  await run(
-    partly<MemberDatabase>({ memberId: 'id-i-full', name: 'i-full', database: null }),
-    'etcd has the alarm NOSPACE',
-  );
+  await run(partly<MemberDatabase>({ memberId: 'id-i-full', name: 'i-full', database: null }), null);
   expect(calls).toEqual(expected);
 });
 

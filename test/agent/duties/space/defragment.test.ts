@@ -36,6 +36,12 @@ test('the agent reads the quota from etcd, and includes foreign members', async 
   expect(await stored(state)).toEqual([withQuota(1_000), old]);
 });
 
+test('the size of the data is remembered with a defragmentation', async () => {
+  const { run, stored, state } = await cluster({ record: { audit: async () => {} } });
+  await run(member, 950);
+  expect((await stored(state)).map((one) => one.defragmentedDataBytes)).toEqual([950, undefined]);
+});
+
 test('a slow defragmentation holds the turn for 10 s, and its later failure is still reported', async () => {
   const [auditing, audited] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   const audit = () => {
@@ -44,7 +50,7 @@ test('a slow defragmentation holds the turn for 10 s, and its later failure is s
   };
   const { run, done } = await cluster({ record: { audit } });
   useTimersWithSleep();
-  const running = run(member, 'it is fragmented');
+  const running = run(member, null);
   await auditing.promise;
   await jest.advanceTimersByTimeAsync(9_999);
   expect(done).toEqual(['turn: defragment i-1', 'check']);

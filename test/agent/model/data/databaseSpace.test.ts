@@ -103,6 +103,21 @@ describe('at the quota', () => {
       defragment('c'),
     ],
     [
+      'a member is defragmented again at once after a deletion',
+      { members: [stored('a', 99, 20), stored('b', 99, 20, { sinceDefragmentedMs: 0, defragmentedDataBytes: 89 })] },
+      { ...defragment('b'), dataBytes: 20 },
+    ],
+    [
+      'a deletion counts for a member that has not yet freed its pages',
+      { members: [stored('a', 20, 20), stored('b', 99, 98, { sinceDefragmentedMs: 0, defragmentedDataBytes: 89 })] },
+      { ...defragment('b'), dataBytes: 20 },
+    ],
+    [
+      'a defragmentation that did not help is not repeated at once for the same data',
+      { members: [stored('a', 20, 20), stored('b', 99, 98, { sinceDefragmentedMs: 0, defragmentedDataBytes: 21 })] },
+      wait(/a short time ago/),
+    ],
+    [
       'the leader is the last',
       { members: [stored('a', 99, 20), stored('b', 20, 20), stored('c', 30, 20)] },
       defragment('a'),
