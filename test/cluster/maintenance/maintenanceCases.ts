@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
 import { authorityPartition } from '#model/record/authorityRecord.ts';
 import { latestPatch } from '#model/versions/minors.ts';
+import { nameHolder } from '../../../tasks/lock/decide/lockRules.ts';
 import type { TaskEvent } from '../../../tasks/steps/dispatch.ts';
 import { succeeds, type TestCluster } from '../support/cluster.ts';
 import { entered, rotate, stopAt } from '../support/executions.ts';
@@ -79,7 +80,7 @@ test('it frees the lock of its own stopped rotation, but not that of an operator
   await stopAt(cluster, holder, 'Wait until a new member has joined');
   expect(await maintain(cluster, {})).toMatchObject({
     error: 'PreflightFailed',
-    cause: expect.stringContaining(`RotateInstances (execution ${holder.split(':').at(-1)})`),
+    cause: expect.stringContaining(nameHolder({ holder, purpose: 'RotateInstances' })),
   });
   expect(await lockOf(cluster)).toMatchObject({ holder });
 });

@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
 import { historyOf } from '../../../infra/cli/executions/follow.ts';
 import { deployCluster, prepareCluster } from '../../../infra/local/start/deploy.ts';
+import { nameHolder } from '../../../tasks/lock/decide/lockRules.ts';
 import { startApplication } from '../../applications/application.ts';
 import { goClient } from '../../applications/goClient.ts';
 import { failedOutside, keepLogs, movesIn } from '../../applications/leadership.ts';
@@ -154,7 +155,7 @@ describe('RotateInstances', () => {
     const second = await runRotation(cluster, { reason: 'two' });
     expect(second).toMatchObject({ status: 'FAILED', error: 'PreflightFailed' });
     expect(second.cause).toContain(
-      `RotateInstances (execution ${first.split(':').at(-1)}) has held the operation lock`,
+      `${nameHolder({ holder: first, purpose: 'RotateInstances' })} has held the operation lock`,
     );
     await succeeds(cluster.ended(first));
     const after = await groupOf(cluster);

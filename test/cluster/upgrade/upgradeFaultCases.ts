@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
 import { minorRange } from '#model/versions/versions.ts';
+import { nameHolder } from '../../../tasks/lock/decide/lockRules.ts';
 import { eventually, succeeds, type TestCluster } from '../support/cluster.ts';
 import { entered, startUpgrade, stopAt, upgrade } from '../support/executions.ts';
 import { cutPower } from '../support/instanceFaults.ts';
@@ -58,7 +59,7 @@ describe('RollingUpgrade', () => {
     await eventually('the lock is held', async () => (await lockOf(cluster))?.holder === first);
     const second = await upgrade(cluster, { to });
     expect(second).toMatchObject({ status: 'FAILED', error: 'PreflightFailed' });
-    expect(second.cause).toContain(`RollingUpgrade (execution ${first.split(':').at(-1)})`);
+    expect(second.cause).toContain(nameHolder({ holder: first, purpose: 'RollingUpgrade' }));
     await succeeds(cluster.ended(first));
   });
 
