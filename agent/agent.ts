@@ -16,7 +16,6 @@ import { writeOwnKey } from './commands/clusterVersion.ts';
 import { thawAfterCrash } from './commands/drill/freeze.ts';
 import { createDrills } from './commands/drill/index.ts';
 import { type CommandsOptions, createCommands } from './commands/index.ts';
-import { createDormancy } from './duties/archive/goDormant.ts';
 import { keepMember } from './duties/boot/member.ts';
 import { createDraining } from './duties/dns/drain.ts';
 import { createLogShipping } from './duties/metrics/logShipping.ts';
@@ -94,7 +93,6 @@ async function run(environment: AgentEnvironment, layout: Layout, log: Log): Pro
   const context: AgentContext = {
     ...parts,
     describe,
-    dormancy: createDormancy(parts),
     volumeWaitMs: environment.volumeWaitMs,
     flushLogs: logs.flush,
     isDeleted: createStackDeletion(basics),

@@ -8,7 +8,7 @@ import type { Description } from '../protocol.ts';
 import { createArchiving } from './archive/archiving.ts';
 import { createLeaderLogCheck } from './archive/damagedLeader.ts';
 import { markDoubts } from './archive/doubts.ts';
-import { withLastWrites } from './archive/goDormant.ts';
+import { createDormancy } from './archive/goDormant.ts';
 import { endResumption } from './archive/resume.ts';
 import { stopIfFenced } from './boot/fence.ts';
 import { withDataComparison } from './comparison/compareData.ts';
@@ -31,7 +31,7 @@ import { createReplacement } from './membership/replaceOwn.ts';
 import { createVolumeSpace } from './membership/volumeSpace.ts';
 import { createMetrics, keepPublishing } from './metrics/metrics.ts';
 import { keepReleaseInstalled } from './releases/ownRelease.ts';
-import type { AgentContext } from './runtime/context.ts';
+import type { AgentContext, LeavingContext } from './runtime/context.ts';
 import { noteProgressEveryMs } from './runtime/progress.ts';
 import { type Duty, keepRunning, reportingWait } from './runtime/runner.ts';
 import type { Observation } from './runtime/view/observe.ts';
@@ -325,10 +325,10 @@ export function startDuties(
     { name: 'certificates', everyMs: 60_000, whileLeaving: true, run: () => transport.renew() },
   ];
 
-  const whileLeaving: AgentContext = {
+  const whileLeaving: LeavingContext = {
     ...context,
     readClusterView: withDataComparison(context),
-    dormancy: withLastWrites(context.dormancy, () => archiving.flushStopped(true)),
+    dormancy: createDormancy(context, () => archiving.flushStopped(true)),
     enter(phase, reason, code) {
       leaving = true;
       context.enter(phase, reason, code);

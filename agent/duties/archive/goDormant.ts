@@ -14,6 +14,7 @@ import {
   type StoredData,
 } from '#model/record/dormant.ts';
 import type { LogEnd } from '#model/record/logEnd.ts';
+import type { StoreNotes } from '#model/rules/leaveStep.ts';
 import { reachesFurther } from '#model/rules/recovery.ts';
 import { archiveMember, findLogDamage } from '#storage/dataArchive.ts';
 import { surveyLog } from '#storage/wal/beyondArchive.ts';
@@ -37,7 +38,8 @@ const callTimeoutMs = 3_000;
 /** An archive of 8 GiB takes a few minutes. The lifecycle hook is renewed during the upload. */
 const transferTimeoutMs = 3_600_000;
 
-export function createDormancy(parts: Parts): Dormancy {
+/** @param flush archives the log of the stopped etcd, since clones and exports read only the archive */
+export function createDormancy(parts: Parts, flush: () => Promise<void>): Dormancy {
   const { layout, record, supervisor, log } = parts;
   const marker = markersOnRoot(layout.state).storedData;
 
@@ -62,6 +64,21 @@ export function createDormancy(parts: Parts): Dormancy {
     });
   }
 
+  /** etcd must be stopped. */
+  async function upload(position: RaftPosition, hasQuorum: boolean, notes: StoreNotes): Promise<StoredData> {
+    const data = {
+      ...(await uploadAndVerifyData(parts, position)),
+      ...(await compareWithArchive(parts)),
+      // The watches of old clients end then, instead of missing events.
+      ...(!hasQuorum && { passesRevisions: mostLostWrites }),
+      ...notes,
+    };
+    // Without a quorum, the archive would claim to be complete until now. The stored data has the last writes too, so a
+    // failure must not keep it from the record.
+    if (hasQuorum) await flush().catch(logIfProgrammingError);
+    return data;
+  }
+
   return {
     isStored: marker.exists,
     async store(isLast, hasQuorum, notes = {}) {
@@ -72,13 +89,7 @@ export function createDormancy(parts: Parts): Dormancy {
           // This member was partitioned before the others were lost.
           if (await isBehindArchive(parts)) refusal = 'behind';
           if (refusal !== null) throw new Error('the archive has newer writes');
-          const data = {
-            ...(await uploadAndVerifyData(parts, position)),
-            ...(await compareWithArchive(parts)),
-            // The watches of old clients end then, instead of missing events.
-            ...(!hasQuorum && { passesRevisions: mostLostWrites }),
-            ...notes,
-          };
+          const data = await upload(position, hasQuorum, notes);
           if (!(await isLast())) refusal = 'wanted';
           if (refusal !== null) throw new Error('members are wanted again');
           marker.write(data);
@@ -91,25 +102,6 @@ export function createDormancy(parts: Parts): Dormancy {
       }
       await writeRecord();
       return 'stored';
-    },
-  };
-}
-
-/**
- * Returns a dormancy that also archives the last writes, since clones and exports read only the archive. Not without a
- * quorum: the archive would then claim to be complete until now.
- * @param flush archives the log of the stopped etcd
- */
-export function withLastWrites(dormancy: Dormancy, flush: () => Promise<void>): Dormancy {
-  return {
-    ...dormancy,
-    store(isLast, hasQuorum, notes) {
-      async function flushAndCheck(): Promise<boolean> {
-        // The stored data has these writes too, so a failure must not keep it from the bucket.
-        if (hasQuorum) await flush().catch(logIfProgrammingError);
-        return isLast();
-      }
-      return dormancy.store(flushAndCheck, hasQuorum, notes);
     },
   };
 }

@@ -5,7 +5,7 @@ import { answersReads } from '#model/rules/health.ts';
 import { areAllOthersGone, type LeaveStep, type StoreNotes } from '#model/rules/leaveStep.ts';
 import { describeError, logIfProgrammingError } from '../../host/errors.ts';
 import { getGroupName, terminationHook } from '../../protocol.ts';
-import type { AgentContext } from '../runtime/context.ts';
+import type { AgentContext, LeavingContext } from '../runtime/context.ts';
 import { mayHoldMember } from '../runtime/disk.ts';
 
 export type StepOutcome = Pick<LeaveStep, 'action' | 'reason'> & { readonly code?: ReasonCode };
@@ -43,7 +43,10 @@ export function holdInstance(context: AgentContext, isLate = false): { end(): vo
 }
 
 /** Stores the data of this member for the next start of the cluster. */
-export function storeData(context: AgentContext, step: Extract<LeaveStep, { action: 'store' }>): Promise<StepOutcome> {
+export function storeData(
+  context: LeavingContext,
+  step: Extract<LeaveStep, { action: 'store' }>,
+): Promise<StepOutcome> {
   const { action, as, reason, ...notes } = step;
   if (as === 'survivor') return storeSurvivor(context);
   // The stored data decides, whatever the capacity is: a quorum of kept instances must not continue beside it.
@@ -51,7 +54,7 @@ export function storeData(context: AgentContext, step: Extract<LeaveStep, { acti
 }
 
 /** Stores the data of a member without a quorum whose peers are all terminated. A new instance starts with it. */
-async function storeSurvivor(context: AgentContext): Promise<StepOutcome> {
+async function storeSurvivor(context: LeavingContext): Promise<StepOutcome> {
   const { notes, observe, others: findOthers } = context;
   const listed = (await observe()).status.members ?? notes.voters() ?? [];
   return storeLastMember(context, async () => areAllOthersGone(await findOthers(listed, 'fresh')));
@@ -71,7 +74,7 @@ export async function leaveToBetterMember({ storeCopy, clock }: AgentContext, re
  * @param isLast called again while this member's etcd is stopped
  */
 async function storeLastMember(
-  context: AgentContext,
+  context: LeavingContext,
   isLast: () => Promise<boolean>,
   notes: StoreNotes = {},
 ): Promise<StepOutcome> {

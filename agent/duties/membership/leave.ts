@@ -12,7 +12,7 @@ import { getGroupName, terminationHook } from '../../protocol.ts';
 import { noteLeavingEveryMs } from '../comparison/compareData.ts';
 import type { Draining } from '../dns/drain.ts';
 import { handOver } from '../leadership/handOver.ts';
-import type { AgentContext } from '../runtime/context.ts';
+import type { AgentContext, LeavingContext } from '../runtime/context.ts';
 import { type Done, type TurnInHand, turnMs } from '../runtime/membershipTurns.ts';
 import type { ClusterState } from '../runtime/view/clusterView.ts';
 import { releaseHere } from './endedInstances.ts';
@@ -33,7 +33,7 @@ const stopGraceMs = 10_000;
  * @param drain takes this member away from its clients; null: it has none
  * @returns when the lifecycle hook is completed
  */
-export async function leaveWhenTerminated(context: AgentContext, drain: Leaving['drain']): Promise<void> {
+export async function leaveWhenTerminated(context: LeavingContext, drain: Leaving['drain']): Promise<void> {
   const { metadata, log, clock } = context;
   let isLate = true;
   for (;;) {
@@ -50,7 +50,7 @@ export async function leaveWhenTerminated(context: AgentContext, drain: Leaving[
   await completeTermination(context);
 }
 
-async function leave(context: AgentContext, drain: Leaving['drain'], isLate: boolean): Promise<void> {
+async function leave(context: LeavingContext, drain: Leaving['drain'], isLate: boolean): Promise<void> {
   const { enter, log, record, clock } = context;
   const logChange = logChanges(log);
   const hookRenewal = holdInstance(context, isLate);
@@ -81,7 +81,7 @@ interface Leaving extends Record<Exclude<keyof LeaveProgress, 'stopped'>, boolea
 
 /** @returns also the state of the cluster, null if it is unknown or was not needed, and the code of a failed read */
 async function decide(
-  context: AgentContext,
+  context: LeavingContext,
   { drained, handedOver, backedUp }: Leaving,
   need: Need,
 ): Promise<{ step: LeaveStep; state: ClusterState | null; code?: ReasonCode }> {
@@ -98,7 +98,7 @@ async function decide(
   return { step: decided, state: view.state, ...(view.state === null && view.code && { code: view.code }) };
 }
 
-async function takeNextStep(context: AgentContext, leaving: Leaving, need: Need): Promise<StepOutcome> {
+async function takeNextStep(context: LeavingContext, leaving: Leaving, need: Need): Promise<StepOutcome> {
   const { step, state, code = 'other' } = await decide(context, leaving, need);
   if (step.action === 'store') return storeData(context, step);
   if (step.action === 'copy') return leaveToBetterMember(context, step.reason);
@@ -131,7 +131,7 @@ async function awaitDrained({ record, clock }: AgentContext, { drain }: Leaving,
 }
 
 /** Decides again with new facts, then acts. */
-async function actInTurn(context: AgentContext, leaving: Leaving, turn: TurnInHand): Promise<Done<StepOutcome>> {
+async function actInTurn(context: LeavingContext, leaving: Leaving, turn: TurnInHand): Promise<Done<StepOutcome>> {
   const { identity, etcd } = context;
   const { step, state } = await decide(context, leaving, 'fresh');
   const wait = (reason: string): Done<StepOutcome> => ({ changed: false, result: { action: 'wait', reason } });

@@ -11,14 +11,14 @@ import type {
 } from '#model/rules/leaveStep.ts';
 import { countMembersIn, sumWanted, sumWantedOrCurrent } from '#model/rules/regions.ts';
 import { describeError } from '../../host/errors.ts';
-import type { AgentContext } from '../runtime/context.ts';
+import type { AgentContext, LeavingContext } from '../runtime/context.ts';
 import { mayHoldMember } from '../runtime/disk.ts';
 import { whyStoppedByRecovery } from '../runtime/diskState.ts';
 import { type ClusterState, type ClusterView, listTerminating } from '../runtime/view/clusterView.ts';
 import { whyRegionIsGivenUp } from '../runtime/view/givenUp.ts';
 
 /** @throws Error if the record does not answer */
-export async function readInstanceFacts(context: AgentContext, done: LeaveProgress): Promise<LeavingInstance> {
+export async function readInstanceFacts(context: LeavingContext, done: LeaveProgress): Promise<LeavingInstance> {
   const { identity, dormancy, disk, record } = context;
   const isMember = mayHoldMember(disk) || disk.registration() !== null;
   const hasRun = isMember || disk.claim() !== null;

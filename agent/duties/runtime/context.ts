@@ -31,7 +31,6 @@ export interface AgentContext extends AgentBasics {
   readonly describe: () => Promise<Description>;
   readonly dns: DnsWithOldNames;
   readonly backups: Backups;
-  readonly dormancy: Dormancy;
   /** How long a data volume may have a fault before its instance is replaced. */
   readonly volumeWaitMs: number;
   /**
@@ -50,4 +49,9 @@ export interface AgentContext extends AgentBasics {
   readonly flushLogs: () => Promise<unknown>;
   /** Checks once for a new release of the agent. */
   readonly takeRelease: (isLeaving: boolean) => Promise<void>;
+}
+
+/** What a member needs to leave the cluster. */
+export interface LeavingContext extends AgentContext {
+  readonly dormancy: Dormancy;
 }

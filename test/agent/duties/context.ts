@@ -1,5 +1,5 @@
 import type { Aws } from '../../../agent/clients/aws/aws.ts';
-import type { AgentContext } from '../../../agent/duties/runtime/context.ts';
+import type { LeavingContext } from '../../../agent/duties/runtime/context.ts';
 import { createReports } from '../../../agent/duties/runtime/reports.ts';
 import { etcdOverHttp } from '../../../agent/duties/runtime/view/etcdAccess.ts';
 import { systemClock } from '../../../agent/host/clock.ts';
@@ -10,7 +10,7 @@ import { interventionsWith } from './interventionsWith.ts';
  * The context of a duty, with the parts that a test gives. The clock, the access to etcd and the brakes are real unless
  * given. A supervisor with this context accepts stops without their checks, so that a test can request them directly.
  */
-export function contextWith(given: Partly<AgentContext>): AgentContext {
+export function contextWith(given: Partly<LeavingContext>): LeavingContext {
   const { pause, interventions } = interventionsWith(given);
   return partly({
     pause,

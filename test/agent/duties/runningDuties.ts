@@ -179,7 +179,6 @@ export function runningDuties(more: object = {}) {
     probes: { round: () => {}, peerPorts: () => undefined },
     backups: { round: noted('backup') },
     fence: { mustStop: async () => false, isReplaced: () => false, noteForOthers: () => undefined },
-    dormancy: { isStored: () => false },
     instances: { renewLifecycleAction: async () => {} },
     others: async () => ({ others: [], silentRegions: ['r'] }),
     instancesIn: () => ({}),

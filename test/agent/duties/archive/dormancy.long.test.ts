@@ -121,7 +121,7 @@ test.each(['2.3.8', latestPatch('3.5'), newest])('with %s', async (version) => {
   await write('127.91.0.1', version, 'kept', 'over the night');
   const before = await (await connectToRunningEtcd('127.91.0.1', 5_000)).client.members();
 
-  const dormancy = createDormancy(old);
+  const dormancy = createDormancy(old, async () => {});
   expect(await dormancy.store(async () => false, true)).toBe('wanted');
   await serves('127.91.0.1');
   archive = partly<ArchiveRecord>({ id: 'a', clusterId: before.clusterId, last: { term: 99, index: 1 } });
@@ -142,7 +142,7 @@ test.each(['2.3.8', latestPatch('3.5'), newest])('with %s', async (version) => {
     markersOnRoot(left.layout.state).storedData.path,
     JSON.stringify({ member: 'i-left', storedAt: '2026-01-01T00:00:09Z' }),
   );
-  expect(await createDormancy(left).store(async () => true, true)).toBe('stored');
+  expect(await createDormancy(left, async () => {}).store(async () => true, true)).toBe('stored');
   expect((await around.record.readDormant())?.data.member).toBe('i-old');
 
   const next = instance('i-new', '127.91.0.2', around);

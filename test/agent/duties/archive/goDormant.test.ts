@@ -39,6 +39,7 @@ function member({ record, damaged, ...more }: Partly<AgentContext> & { readonly 
     done.push('stop etcd');
     await next().catch((error: Error) => call('start etcd', error)());
   };
+  const flush = jest.fn(async () => {});
   const dormancy = createDormancy(
     contextWith({
       identity: { instanceId: 'i-1', address: '127.0.0.1:1' },
@@ -59,8 +60,9 @@ function member({ record, damaged, ...more }: Partly<AgentContext> & { readonly 
       clock: { awsMs: () => 0 },
       ...more,
     }),
+    flush,
   );
-  return { ...dormancy, done, call, replaceDormant, file, folder };
+  return { ...dormancy, done, call, replaceDormant, flush, file, folder };
 }
 
 test.each([
@@ -230,3 +232,12 @@ test.each([
     expect(stored).toEqual(reported);
   },
 );
+
+test('the last writes are archived only with a quorum, and their failure does not prevent the record', async () => {
+  const [withQuorum, withoutQuorum] = [member(), member()];
+  withQuorum.flush.mockRejectedValue(new Error('throttled'));
+  expect(await withQuorum.store(async () => true, true)).toBe('stored');
+  expect(await withoutQuorum.store(async () => true, false)).toBe('stored');
+  expect(withQuorum.flush).toHaveBeenCalled();
+  expect(withoutQuorum.flush).not.toHaveBeenCalled();
+});

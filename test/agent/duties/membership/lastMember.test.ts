@@ -1,7 +1,7 @@
 /** An instance that may have the only copy of the data stays until another member or the bucket has it. */
 import { describe, expect, jest, test } from '@jest/globals';
 import { holdInstance, leaveToBetterMember, storeData } from '../../../../agent/duties/membership/lastMember.ts';
-import type { AgentContext } from '../../../../agent/duties/runtime/context.ts';
+import type { LeavingContext } from '../../../../agent/duties/runtime/context.ts';
 import type { Partly } from '../../../partly.ts';
 import { contextWith } from '../context.ts';
 import { inOrder, noView } from '../trace.ts';
@@ -9,11 +9,12 @@ import { inOrder, noView } from '../trace.ts';
 const noQuorum = { leaderId: null, readAndWrite: { ok: false }, members: ['i-1', 'i-2', 'i-3'] };
 const withQuorum = { observe: inOrder({ status: { ...noQuorum, leaderId: 'a', readAndWrite: { ok: true } } }) };
 
-const storeSurvivor = (context: AgentContext) => storeData(context, { action: 'store', as: 'survivor', reason: '' });
-const storeLastMember = (context: AgentContext) => storeData(context, { action: 'store', as: 'unwanted', reason: '' });
+const storeSurvivor = (context: LeavingContext) => storeData(context, { action: 'store', as: 'survivor', reason: '' });
+const storeLastMember = (context: LeavingContext) =>
+  storeData(context, { action: 'store', as: 'unwanted', reason: '' });
 
 /** The parts of the agent of i-2. */
-function parts(more: Partly<AgentContext> = {}) {
+function parts(more: Partly<LeavingContext> = {}) {
   return contextWith({
     identity: { instanceId: 'i-2' },
     observe: inOrder({ status: noQuorum }),

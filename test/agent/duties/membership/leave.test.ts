@@ -2,7 +2,7 @@
 import { describe, expect, test } from '@jest/globals';
 import type { LogEndRecord, StoredMemberData } from '#model/record/recoveryRecord.ts';
 import { leaveWhenTerminated } from '../../../../agent/duties/membership/leave.ts';
-import type { AgentContext } from '../../../../agent/duties/runtime/context.ts';
+import type { LeavingContext } from '../../../../agent/duties/runtime/context.ts';
 import { markersOnRoot } from '../../../../agent/host/markers.ts';
 import { newFolder } from '../../../folders.ts';
 import type { Partly } from '../../../partly.ts';
@@ -44,7 +44,7 @@ const record = {
 let ended: readonly string[] = [];
 
 /** @returns the actions of the agent of i-1, in order */
-async function leave(more: Partly<AgentContext>, done: string[] = []): Promise<readonly string[]> {
+async function leave(more: Partly<LeavingContext>, done: string[] = []): Promise<readonly string[]> {
   const note =
     <Result = undefined>(what: string, result?: Result) =>
     async () => {
@@ -95,7 +95,7 @@ async function leave(more: Partly<AgentContext>, done: string[] = []): Promise<r
 }
 
 /** @returns the actions of an agent that still waits after three steps */
-async function waiting(more: Partly<AgentContext>): Promise<readonly string[]> {
+async function waiting(more: Partly<LeavingContext>): Promise<readonly string[]> {
   const done: string[] = [];
   let steps = 0;
   const sleep = async (ms: number) => {
@@ -306,7 +306,7 @@ describe('an instance that is terminated while its quorum is lost', () => {
     });
   });
 
-  test.each<[string, Partly<AgentContext>]>([
+  test.each<[string, Partly<LeavingContext>]>([
     ['another member may hold newer writes', { ...observed([...names, 'i-4']), ...othersAre(true, true, false) }],
     ['its etcd is a learner, or does not answer', { ...observed(null), ...othersAre(true, true) }],
     ['a member leads', { ...observed(names, 'a1'), ...othersAre(true, true) }],

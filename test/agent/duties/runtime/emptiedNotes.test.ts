@@ -58,7 +58,7 @@ test('a file in place of the log counts as lost data', () => {
 test('an emptied note of stored data still prevents a start of etcd', async () => {
   createDisk(layout).keepMember({} as MemberSpec);
   writeFileSync(markersOnRoot(layout.state).storedData.path, '');
-  const dormancy = createDormancy(contextWith({ layout }));
+  const dormancy = createDormancy(contextWith({ layout }), async () => {});
   expect(dormancy.isStored()).toBe(true);
   await expect(dormancy.store(async () => true, true)).rejects.toThrow(/stored-data.json is damaged/);
 });
