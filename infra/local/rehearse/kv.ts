@@ -100,7 +100,9 @@ async function call(
   timeoutMs = longestMs,
 ): Promise<unknown> {
   const sent = body === undefined ? {} : { body, headers: { 'content-type': type } };
-  const { status, body: responseText } = await exchangeWithEtcd({ address, path, method, timeoutMs, ...sent });
+  // The v2 API has no pages, so it returns all keys of a long rehearsal in one response.
+  const limits = { timeoutMs, longestAnswer: Number.POSITIVE_INFINITY };
+  const { status, body: responseText } = await exchangeWithEtcd({ address, path, method, ...limits, ...sent });
   const isOk = status >= 200 && status < 300;
   const isThere = status !== 404 || (JSON.parse(responseText) as { errorCode?: number }).errorCode !== v2KeyNotFound;
   if (!isOk && isThere) throw new Error(`${method} ${etcdUrl(address, path)}: ${status} ${responseText}`);
