@@ -20,7 +20,6 @@ let cluster: TestCluster;
 
 beforeAll(async () => {
   cluster = await createdCluster({ ...options, assembly: assemblyOf(lastOfOneZero, { etcdVersion: options.etcd }) });
-  keepEndpoints(cluster);
 });
 afterAll(() => cluster?.close());
 
@@ -63,6 +62,7 @@ test('a deployment adds the names under load, with no restart, and leaves a reco
   await updateToOneFour(cluster, { etcdVersion: options.etcd });
   const settings = { advertiseNames: false, boundLog: false, tuneMemory: false };
   const outputs = await deployCluster(cluster.localAws, await prepareTestCluster({ ...options, settings }));
+  keepEndpoints({ ...cluster, outputs });
   const endpoints = lastingNames(domain).slice(1);
   expect(outputs.ClientEndpoints).toBe(endpoints.map((name) => `https://${name}:2379`).join());
 
