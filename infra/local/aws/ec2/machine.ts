@@ -89,17 +89,20 @@ export function createMachine(
     if (stopped || rebooting) return;
     mkdirSync(join(root, 'var/log/etcd-agent'), { recursive: true });
     const output = openSync(join(root, 'var/log/etcd-agent/stdout.log'), 'a');
-    agent = spawn(join(root, 'usr/local/bin/etcd-agent'), ['run'], {
+    const child = spawn(join(root, 'usr/local/bin/etcd-agent'), ['run'], {
       env: environment,
       cwd: root,
       stdio: ['ignore', output, output],
     });
     closeSync(output);
-    agent.once('exit', (code, signal) => startAgain(`the agent exited (${signal ?? `exit code ${code}`})`));
-    agent.once('error', (error) => startAgain(`the agent could not be started: ${error.message}`));
+    agent = child;
+    child.once('exit', (code, signal) => startAgain(child, `the agent exited (${signal ?? `exit code ${code}`})`));
+    child.once('error', (error) => startAgain(child, `the agent could not be started: ${error.message}`));
   }
 
-  function startAgain(why: string): void {
+  function startAgain(ended: ChildProcess, why: string): void {
+    // Node can report an exit after a reboot has started the next agent.
+    if (ended !== agent) return;
     agent = null;
     if (stopped || rebooting) return;
     context.log(`${instanceId}: ${why}; restarting it`);

@@ -3,8 +3,9 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DescribeInstancesCommand, paginateDescribeInstances } from '@aws-sdk/client-ec2';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
+import { readStartTime } from '../../../../../agent/host/processes.ts';
 import { type Instance, isNoLongerShown } from '../../../../../infra/local/aws/ec2/instance.ts';
-import { processesOf } from '../../../../../infra/local/aws/ec2/processes.ts';
+import { processesOf, signalProcesses } from '../../../../../infra/local/aws/ec2/processes.ts';
 import { openFolder } from '../../../../../infra/local/aws/regions/folder.ts';
 import { documents } from '../../../../../infra/local/aws/wire/documents.ts';
 import { openSmallAws, type SmallAws } from '../autoscaling/smallAws.ts';
@@ -54,6 +55,18 @@ describe('a reboot', () => {
     const after = processesOf(below(instance, '')).map(({ pid }) => pid);
     expect(after.filter((pid) => before.includes(pid))).toEqual([]);
     expect(after.length).toBeGreaterThan(0);
+  });
+
+  test("keeps its new agent if Node reports the old one's exit late", async () => {
+    const machine = small.localAws.services.ec2.machine(instance.instanceId);
+    const [oldPid, before] = [machine?.agentPid(), processesOf(below(instance, ''))];
+    signalProcesses(before, 'SIGKILL');
+    // Node reports no exit while its event loop stands still.
+    while (before.some(({ pid }) => readStartTime(pid) !== null));
+    await machine?.reboot();
+    const newPid = machine?.agentPid();
+    await eventually(() => !existsSync(`/proc/${oldPid}`));
+    expect([newPid, machine?.agentPid()]).toEqual([expect.any(Number), newPid]);
   });
 
   test('continues after a restart of the local AWS', async () => {
