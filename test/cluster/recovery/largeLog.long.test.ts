@@ -34,7 +34,7 @@ async function createWithLargeLog(): Promise<TestCluster> {
 
 async function deployThisRelease(cluster: TestCluster): Promise<void> {
   await updateToOneFour(cluster, { tls: false, etcdVersion: etcd, ...settings });
-  const unchanged = { ...options, settings: { ...settings, boundLog: false, advertiseNames: false } };
+  const unchanged = { ...options, settings: { ...settings, boundLog: false } };
   await deployCluster(cluster.localAws, await prepareTestCluster(unchanged));
   keepEndpoints(cluster);
   await awaitUpdatedAgents(cluster);
