@@ -78,7 +78,7 @@ const rules: readonly Rule[] = [
 ];
 /** The rooms of `infra/`, from the top. A file may import from its own room, and from those below it. */
 const infraRooms = [
-  /^infra\/package\/(bin|command|node20|sbom)\./,
+  /^infra\/package\/(bin|command|sbom)\./,
   /^infra\/manual\//,
   /^infra\/local\//,
   /^infra\/cli\//,
@@ -92,7 +92,7 @@ const infraRooms = [
   /^infra\/cdk\/(etcdClusterProps|operatorPolicies|userGrants)\./,
   /^infra\/cdk\/settings\//,
   /^infra\/cdk\/names\./,
-  /^infra\/package\/(install|packaged|requireLinux|smallFile)\./,
+  /^infra\/package\/(install|packaged|requireLinux|requireNode|smallFile)\./,
 ];
 /** The same for `agent/duties/`. Its own files are the top, and `runtime` has what all subjects use. */
 const dutyRooms = [

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { stubVariable, unstubVariables } from './environment.ts';
 import { forAll, seedProperties } from './forAll.ts';
 import { chooseSeeds } from './seeds.ts';

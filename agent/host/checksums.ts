@@ -48,7 +48,7 @@ export async function unpackVerified(
 async function pipeVerified(
   content: Readable,
   sha256: string,
-  to: readonly Writable[],
+  to: readonly [...Transform[], Writable],
   options = { end: true },
 ): Promise<void> {
   const hash = createHash('sha256');

@@ -17,7 +17,7 @@ export async function* splitIntoParts(
   let part: Buffer = Buffer.alloc(0);
   let filledBytes = 0;
   for await (const chunk of content)
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       if (filledBytes === part.length) part = enlarge(part, chunk.length, partBytes);
       const copied = Math.min(chunk.length - at, part.length - filledBytes);
       part.set(chunk.subarray(at, at + copied), filledBytes);

@@ -65,7 +65,7 @@ export async function applyInStages(data: StagedData, { binary, memoryBytes }: S
   if (readAppliedIndexOrZero(dataDir) < snapshot.index) return;
 
   const stageDir = `${dataDir}/stage`;
-  for (let end = 0; ; ) {
+  for (let end = 0; ;) {
     const next = findEndOfStage(log, Math.max(end, readAppliedIndexOrZero(dataDir)), mostBytes);
     if (next === null) return;
     end = next;

@@ -94,7 +94,7 @@ function withPeriod(load: Command['load']): Command['load'] {
 }
 
 function program(file: URL): Command['load'] {
-  return async () => (await import('./shared/node24.ts')).withNode24(file);
+  return async () => (await import('./shared/childProgram.ts')).commandOfProgram(file);
 }
 
 function describeGroup([title, group]: readonly [string, Commands]): string {

@@ -49,8 +49,7 @@ const inOneFolder: Plugin = {
 };
 
 const forUsers = {
-  target: 'node20',
-  inject: [join(import.meta.dirname, 'node20.ts')],
+  target: 'node26',
   external: ['aws-cdk-lib', 'constructs'],
 } satisfies BuildOptions;
 

@@ -1,29 +1,20 @@
 // Runs before every `npm run` of this project: installs the packages of package-lock.json if needed. After `npm ci`
-// they are installed already. This is plain JavaScript without dependencies, because it runs with any Node version and
-// before any package is installed.
+// they are installed already. This is plain JavaScript without dependencies, because it runs before any package is
+// installed.
 //
-// Install scripts of packages do not run. The Node version for everything else is a package for this platform.
+// Install scripts of packages do not run.
+import './requireNode.mjs';
 import { spawnSync } from 'node:child_process';
 import { existsSync, lstatSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 
-const project = join(dirname(fileURLToPath(import.meta.url)), '../..');
+const project = join(import.meta.dirname, '../..');
 const lock = join(project, '.etcd-appliance-installing');
-const oldestNode = 20;
-
-const major = Number(process.versions.node.split('.')[0]);
-if (major < oldestNode)
-  fail(`Node ${oldestNode} or newer is required, but this is ${process.version}: install it from https://nodejs.org`);
 
 if (process.platform === 'win32')
   fail('A clone does not work on Windows itself. Use WSL 2 or the dev container: docs/local.md#macos-and-windows');
 
 if (!isInstalled()) install();
-if (!existsSync(join(project, 'node_modules', '.bin', 'node')))
-  fail(
-    `there is no Node 24 package for ${process.platform} on ${process.arch}; supported are Linux and macOS on x64 and arm64`,
-  );
 
 /** Compares the installed packages with the lockfile (npm: package-lock.json, Hidden Lockfiles). */
 function isInstalled() {

@@ -13,7 +13,7 @@ export function readSmallFile(file: string): string {
   const content = Buffer.allocUnsafe(mostMiB * 2 ** 20 + 1);
   const descriptor = openSync(file, 'r');
   try {
-    for (let filled = 0; filled < content.length; ) {
+    for (let filled = 0; filled < content.length;) {
       const bytes = readSync(descriptor, content, filled, content.length - filled, null);
       if (bytes === 0) return new TextDecoder().decode(content.subarray(0, filled));
       filled += bytes;

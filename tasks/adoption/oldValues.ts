@@ -10,7 +10,7 @@ const readForMs = 30_000;
 export async function readOldValues(instanceId: string, execution: string): Promise<OldValues> {
   const deadline = Date.now() + readForMs;
   let read: Omit<MeasuredValues, 'next'> = { keys: 0, largest: { key: '', bytes: 0 } };
-  for (let from = ''; Date.now() < deadline; ) {
+  for (let from = ''; Date.now() < deadline;) {
     const { result, problem } = await queryAgent(instanceId, execution, 'measureOldValues', { from });
     if (result === null) return { ...read, problem };
     const largest = result.largest.bytes > read.largest.bytes ? result.largest : read.largest;

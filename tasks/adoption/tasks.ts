@@ -25,8 +25,7 @@ export interface AdoptionTasks {
 }
 
 export type AdoptionCommand =
-  | Exclude<keyof typeof adoptionCommands, 'surveyOldCluster' | 'measureOldValues'>
-  | 'backUp';
+  Exclude<keyof typeof adoptionCommands, 'surveyOldCluster' | 'measureOldValues'> | 'backUp';
 
 export interface AdoptionRequest {
   readonly action: 'adopt' | 'resume' | 'rollBack' | 'abandon' | 'finish';

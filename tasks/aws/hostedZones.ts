@@ -3,7 +3,7 @@ import {
   AssociateVPCWithHostedZoneCommand,
   DisassociateVPCFromHostedZoneCommand,
   GetHostedZoneCommand,
-  ListHostedZonesByVPCCommand,
+  paginateListHostedZonesByVPC,
   Route53Client,
   type VPCRegion,
 } from '@aws-sdk/client-route-53';
@@ -35,11 +35,9 @@ export async function disassociateZone(HostedZoneId: string, region: string, VPC
 /** Returns the id of the private zone with this name that is associated with a VPC, or null. */
 export async function hostedZoneIn(VPCId: string, region: string, name: string): Promise<string | null> {
   const VPC = { VPCRegion: region as VPCRegion, VPCId };
-  for (let NextToken: string | undefined; ; ) {
-    const page = await client().send(new ListHostedZonesByVPCCommand({ ...VPC, ...(NextToken && { NextToken }) }));
+  for await (const page of paginateListHostedZonesByVPC({ client: client() }, VPC)) {
     const found = page.HostedZoneSummaries?.find(({ Name }) => Name === `${name}.`);
     if (found !== undefined) return found.HostedZoneId ?? null;
-    if (!page.NextToken) return null;
-    NextToken = page.NextToken;
   }
+  return null;
 }

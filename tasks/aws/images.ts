@@ -51,7 +51,7 @@ const repeatAfterMs = 5_000;
  */
 export async function writeImage(region: string, role: ImageRole, image: string, waitMs = usualWaitMs): Promise<void> {
   const name = imageParameter(environment('CLUSTER'), role);
-  for (const deadline = Date.now() + waitMs; Date.now() < deadline; ) {
+  for (const deadline = Date.now() + waitMs; Date.now() < deadline;) {
     await putParameter(region, name, image, role === 'launch' ? 'aws:ec2:image' : 'text');
     if (await awaitValue(region, name, image)) return;
   }
@@ -62,7 +62,7 @@ export async function writeImage(region: string, role: ImageRole, image: string,
 
 /** Returns false if the parameter does not get the value before the next write is due. */
 async function awaitValue(region: string, name: string, value: string): Promise<boolean> {
-  for (const deadline = Date.now() + repeatAfterMs; (await getParameter(region, name)) !== value; ) {
+  for (const deadline = Date.now() + repeatAfterMs; (await getParameter(region, name)) !== value;) {
     if (Date.now() > deadline) return false;
     await new Promise((resolve) => setTimeout(resolve, 500));
   }

@@ -103,7 +103,7 @@ export async function emptyBucket(Bucket: string, prefixes: readonly string[]): 
 
 async function versionsIn(Bucket: string): Promise<readonly (ObjectVersion | DeleteMarkerEntry)[]> {
   const found: (ObjectVersion | DeleteMarkerEntry)[] = [];
-  for (let markers = {}; ; ) {
+  for (let markers = {}; ;) {
     const page = await client().send(new ListObjectVersionsCommand({ Bucket, ...markers }));
     found.push(...(page.Versions ?? []), ...(page.DeleteMarkers ?? []));
     if (!page.IsTruncated) return found;

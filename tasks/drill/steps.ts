@@ -103,7 +103,7 @@ async function runCommand<Name extends keyof typeof drillCommands>(
 ): Promise<Commands[Name]['result']> {
   const id = commandId(execution, command, instanceId, attempt);
   // The agent answers after 8 s at the latest, also if the command still runs.
-  for (const deadline = Date.now() + commandWithinMs; Date.now() < deadline; ) {
+  for (const deadline = Date.now() + commandWithinMs; Date.now() < deadline;) {
     const { outcome } = (await sendToAgent(instanceId, { command, id, input, fencingToken: token })).entry;
     if (outcome.status === 'succeeded') return outcome.result as Commands[Name]['result'];
     if (outcome.status === 'failed') throw new Fault(outcome.fault, outcome.cause);

@@ -1,5 +1,5 @@
 /** Histories for tests of the checker. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Random } from '../simulation/random.ts';
 import type { History, Operation } from './history.ts';
 

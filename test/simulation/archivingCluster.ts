@@ -101,7 +101,7 @@ export function archivingCluster(random: Random) {
     });
     const archiver = createArchiver(context, marks, () => null);
     async function everySecond(work: () => Promise<unknown>): Promise<void> {
-      for (await whileAlive(random.below(1_000)); ; ) await Promise.all([whileAlive(1_000), work().catch(() => {})]);
+      for (await whileAlive(random.below(1_000)); ;) await Promise.all([whileAlive(1_000), work().catch(() => {})]);
     }
     void everySecond(marking.round);
     void everySecond(() => {
@@ -153,7 +153,7 @@ export function archivingCluster(random: Random) {
     hang: (id: string, forMs: number) => setApart(id, stateOf(id), forMs),
     reboot: (id: string, forMs: number) => setApart(id, null, forMs) && restartAgent(id, forMs),
     async run(ms: number): Promise<void> {
-      for (const endMs = world.nowMs + ms; world.nowMs < endMs; ) {
+      for (const endMs = world.nowMs + ms; world.nowMs < endMs;) {
         world.nowMs += stepMs;
         if (raft.leaderId !== null && random.chance((world.writesPerSecond * stepMs) / 1_000)) commit(put);
         if (raft.leaderId !== null && world.nowMs % 5_000 === 0) commit(probe);

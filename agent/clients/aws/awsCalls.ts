@@ -161,7 +161,7 @@ export function createCalls(metadata: Metadata, homeRegion: string, endpoint: st
       // A paginator writes its token into the input.
       const paginator = paginate({ client: sender }, { ...(input as object) });
       const pages: never[] = [];
-      for (const untilMs = performance.now() + listTimeoutMs; performance.now() < untilMs; ) {
+      for (const untilMs = performance.now() + listTimeoutMs; performance.now() < untilMs;) {
         const page = await paginator.next();
         if (page.done) return pages;
         pages.push(page.value);

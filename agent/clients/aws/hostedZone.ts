@@ -59,7 +59,7 @@ export function createHostedZone(aws: Pick<Aws, 'call'>): HostedZone {
     async recordSets(zoneId, domain) {
       const found: RecordSet[] = [];
       let from: object = { StartRecordName: domain };
-      for (const atMs = performance.now(); performance.now() < atMs + listTimeoutMs; ) {
+      for (const atMs = performance.now(); performance.now() < atMs + listTimeoutMs;) {
         const input = { HostedZoneId: zoneId, MaxItems: pageSize, ...from };
         const page = await aws.call('route53', 'ListResourceRecordSets', input);
         const { ResourceRecordSets = [], IsTruncated, NextRecordName, NextRecordType, NextRecordIdentifier } = page;

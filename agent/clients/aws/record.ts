@@ -38,15 +38,7 @@ import type { Identity } from './identity.ts';
 /** The fields that an agent writes of an item with a token. */
 type Content<Item> = Omit<Item, 'cluster' | 'item' | 'token'>;
 type ItemWithToken =
-  | 'flags'
-  | 'dormant'
-  | 'backup'
-  | 'agreements'
-  | 'comparison'
-  | 'agentRelease'
-  | 'auth'
-  | 'access'
-  | 'moves';
+  'flags' | 'dormant' | 'backup' | 'agreements' | 'comparison' | 'agentRelease' | 'auth' | 'access' | 'moves';
 const dayMs = 24 * 3_600_000;
 /** Age at which a note that its agent should have renewed no longer counts. */
 const notedMs = 60_000;

@@ -28,7 +28,7 @@ export async function* readBatches(download: Download, object: string): AsyncGen
 
 /** S3 closes a download that stands still, as while etcd restarts. A new one continues after the last key. */
 async function* readKeys(download: Download, object: string): AsyncGenerator<FileKey> {
-  for (let position = 0; ; ) {
+  for (let position = 0; ;) {
     const content = await download(object, downloadMs);
     if (content === null) throw new Error(`${object} cannot be read from the bucket`);
     const first = position;

@@ -249,7 +249,7 @@ async function takeBriefSnapshot(
 
   /** Resolves once the rest of the snapshot has to be copied to the disk, or the upload has ended. */
   async function awaitUrgent(ended: AbortSignal): Promise<void> {
-    for (let quotaBytes: number | null = null; ; ) {
+    for (let quotaBytes: number | null = null; ;) {
       await clock.sleep(checkEveryMs);
       if (ended.aborted) return;
       quotaBytes ??= await etcdQuotaBytes(address, callTimeoutMs);

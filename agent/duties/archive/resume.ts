@@ -43,8 +43,7 @@ export interface FirstMember {
 }
 
 export type Resumed =
-  | { readonly spec: MemberSpec; readonly reason: string }
-  | { readonly spec: null; readonly reason: string };
+  { readonly spec: MemberSpec; readonly reason: string } | { readonly spec: null; readonly reason: string };
 
 /** After a failure, the other instances can claim the data for this long. They check every two seconds. */
 const leftToOthersMs = 30_000;

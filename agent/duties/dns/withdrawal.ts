@@ -56,7 +56,7 @@ export async function awaitWithdrawn(
   clock: Pick<Clock, 'monotonicMs'>,
 ): Promise<readonly Withdrawn[]> {
   const followed = withdrawals.map((one) => follow(one, zone, clock.monotonicMs));
-  for (let open = followed; ; ) {
+  for (let open = followed; ;) {
     const pauses = await Promise.all(open.map(({ advance }) => advance()));
     open = open.filter((_, at) => pauses[at] !== null);
     const leftMs = untilMs - clock.monotonicMs();

@@ -66,8 +66,7 @@ export async function join(
 }
 
 type JoinStep =
-  | { readonly spec: MemberSpec }
-  | { readonly spec: null; readonly reason: string; readonly code: ReasonCode };
+  { readonly spec: MemberSpec } | { readonly spec: null; readonly reason: string; readonly code: ReasonCode };
 
 function whyLockForbids({ identity }: Joiner, lock: LockRecord | null): string | null {
   const duty = isEstablishedRegion(lock, identity.region, identity.homeRegion) ? 'joinAsSuccessor' : 'join';

@@ -207,7 +207,7 @@ export function encodePartDescription({ entries, ...about }: LogPart): Buffer {
 /** Returns the parts that follow each other in `content`. Throws if one is truncated. */
 export function decodeParts(content: Buffer): readonly LogPart[] {
   const parts: LogPart[] = [];
-  for (let at = 0; at < content.length; ) {
+  for (let at = 0; at < content.length;) {
     const begin = content.indexOf('\n', at) + 1;
     const { lengths, ...about } = JSON.parse(content.toString('utf8', at, begin)) as Description;
     at = begin;

@@ -109,11 +109,7 @@ export interface IndexComplete {
 }
 
 export type ClientItem =
-  | ClientCertificateRecord
-  | RevocationRecord
-  | ClientDismissal
-  | IndexComplete
-  | CertificateAuthorityRecord;
+  ClientCertificateRecord | RevocationRecord | ClientDismissal | IndexComplete | CertificateAuthorityRecord;
 
 /**
  * Returns the items of the signer's partition with a prefix.

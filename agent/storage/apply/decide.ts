@@ -16,12 +16,7 @@ import type { State } from './state.ts';
 import { type Access, findFirstForbiddenKey, isRoot, permits } from './users.ts';
 
 export type Failure =
-  | 'comparison failed'
-  | 'permission denied'
-  | 'no space'
-  | 'corrupt alarm'
-  | 'lease not found'
-  | 'key not found';
+  'comparison failed' | 'permission denied' | 'no space' | 'corrupt alarm' | 'lease not found' | 'key not found';
 
 /** What the chosen branches of a transaction do. */
 interface Steps {
@@ -132,7 +127,7 @@ function mayUseLease({ users, keys }: State, sender: Sender, lease: string): Ver
   const isAdmin = isRoot(users, sender.client);
   if (lease === noLease || (isAdmin && sender.authRevision >= users.revision)) return true;
   // Skips the keys that a permission covers anyway: a lease can have very many.
-  for (let from = '\0'; ; ) {
+  for (let from = '\0'; ;) {
     const [key]: Iterable<string> = keys.keysWithLease(lease, from);
     if (key === undefined) return true;
     if (!permits(users, sender, 'write', requestedRange(key))) return isAdmin ? null : false;

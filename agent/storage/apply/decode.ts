@@ -52,7 +52,7 @@ const latest = { key: '', client: '' };
  */
 export function decodeEntry(entry: Buffer): DecodedRequest | null {
   const field = new FieldReader(entry);
-  for (const end = field.enter(); field.next(end); ) {
+  for (const end = field.enter(); field.next(end);) {
     if (field.number === Entry.type && field.readInteger() !== 0) return null;
     if (field.number === Entry.data) return decodeRequest(field, entry);
   }
@@ -62,7 +62,7 @@ export function decodeEntry(entry: Buffer): DecodedRequest | null {
 function decodeRequest(field: FieldReader, entry: Buffer): DecodedRequest {
   let sender = noSender;
   let operation: Operation | null = null;
-  for (const end = field.enter(); field.next(end); ) {
+  for (const end = field.enter(); field.next(end);) {
     if (field.number === InternalRaftRequest.v2) return decodeV2Request(v2RequestIn(readRequestFields(entry)));
     if (field.number === InternalRaftRequest.put) operation = decodePut(field);
     else if (field.number === InternalRaftRequest.deleteRange) operation = decodeDeletion(field);
@@ -79,7 +79,7 @@ const readRequestFields = (entry: Buffer) => readMessage(fieldsOf(entry), Entry.
 function decodeSender(field: FieldReader): Sender {
   let client = '';
   let authRevision = 0;
-  for (const end = field.enter(); field.next(end); )
+  for (const end = field.enter(); field.next(end);)
     if (field.number === RequestHeader.username) client = field.readText(latest.client);
     else if (field.number === RequestHeader.authRevision) authRevision = field.readInteger();
   latest.client = client;
@@ -93,7 +93,7 @@ function readKey(field: FieldReader): string {
 
 function decodeTransaction(field: FieldReader): Transaction {
   const transaction: Transaction = { kind: 'transaction', comparisons: [], success: [], failure: [] };
-  for (const end = field.enter(); field.next(end); )
+  for (const end = field.enter(); field.next(end);)
     if (field.number === TxnRequest.compare) transaction.comparisons.push(decodeComparison(field));
     else if (field.number === TxnRequest.success) addOperation(field, transaction.success);
     else if (field.number === TxnRequest.failure) addOperation(field, transaction.failure);
@@ -101,7 +101,7 @@ function decodeTransaction(field: FieldReader): Transaction {
 }
 
 function addOperation(field: FieldReader, branch: Operation[]): void {
-  for (const end = field.enter(); field.next(end); )
+  for (const end = field.enter(); field.next(end);)
     if (field.number === RequestOp.requestRange) branch.push(decodeRead(field));
     else if (field.number === RequestOp.requestPut) branch.push(decodePut(field));
     else if (field.number === RequestOp.requestDeleteRange) branch.push(decodeDeletion(field));
@@ -114,7 +114,7 @@ function decodePut(field: FieldReader): Put {
   let value: Buffer | null = noBytes;
   let lease: string | null = noLease;
   let readsPrevious = false;
-  for (const end = field.enter(); field.next(end); )
+  for (const end = field.enter(); field.next(end);)
     if (field.number === PutRequest.key) key = readKey(field);
     else if (field.number === PutRequest.value) value = field.readBytes();
     else if (field.number === PutRequest.lease) lease = leaseText(field.readId());
@@ -128,7 +128,7 @@ function decodeDeletion(field: FieldReader): Deletion {
   let key = '';
   let givenEnd = '';
   let readsPrevious = false;
-  for (const end = field.enter(); field.next(end); )
+  for (const end = field.enter(); field.next(end);)
     if (field.number === DeleteRangeRequest.key) key = readKey(field);
     else if (field.number === DeleteRangeRequest.rangeEnd) givenEnd = field.readText();
     else if (field.number === DeleteRangeRequest.prevKv) readsPrevious = true;
@@ -139,7 +139,7 @@ function decodeRead(field: FieldReader): Read {
   let key = '';
   let givenEnd = '';
   let revision = 0;
-  for (const end = field.enter(); field.next(end); )
+  for (const end = field.enter(); field.next(end);)
     if (field.number === RangeRequest.key) key = readKey(field);
     else if (field.number === RangeRequest.rangeEnd) givenEnd = field.readText();
     else if (field.number === RangeRequest.revision) revision = field.readInteger();
@@ -153,7 +153,7 @@ function decodeComparison(field: FieldReader): Comparison {
   let key = '';
   let givenEnd = '';
   let operand: Comparison['operand'];
-  for (const end = field.enter(); field.next(end); )
+  for (const end = field.enter(); field.next(end);)
     if (field.number === Compare.result) result = field.readInteger();
     else if (field.number === Compare.target) target = field.readInteger();
     else if (field.number === Compare.key) key = readKey(field);

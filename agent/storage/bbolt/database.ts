@@ -44,7 +44,7 @@ export function readBucketValues(database: string, bucket: string): readonly Buc
 export function* iterateBucketValues(database: string, bucket: string, after?: Buffer): Generator<BucketValue> {
   const file = openSync(database, 'r');
   try {
-    for (let last = after, isComplete = false; !isComplete; )
+    for (let last = after, isComplete = false; !isComplete;)
       try {
         for (const value of readBucket(openNewestCommit(file, database), bucket, last)) {
           last = value.key;

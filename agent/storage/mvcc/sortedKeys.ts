@@ -104,7 +104,7 @@ export class SortedKeys {
 
   /** Yields the keys of a range in order. The caller may delete the keys that it has received. */
   *within({ key, end }: Range): Generator<string> {
-    for (let from: string | undefined = key; from !== undefined && from < end; ) {
+    for (let from: string | undefined = key; from !== undefined && from < end;) {
       const pageNumber = this.#search(from);
       from = this.#pages[pageNumber + 1]?.first;
       const keys: string[] = [];
@@ -175,7 +175,7 @@ export class SortedKeys {
     const sharedBytes = countSharedBytes(page.first, this.#pages[pageNumber + 1]?.first ?? '');
     let low = 0;
     this.#isFound = false;
-    for (let high = page.positions.length; low < high; ) {
+    for (let high = page.positions.length; low < high;) {
       const middle = (low + high) >>> 1;
       const order = compareKey(page, middle, key, sharedBytes);
       if (order === 0) this.#isFound = true;
@@ -190,7 +190,7 @@ export class SortedKeys {
   /** Returns the number of the page to which a key belongs. */
   #findPage(key: string): number {
     let low = 0;
-    for (let high = this.#pages.length; high - low > 1; ) {
+    for (let high = this.#pages.length; high - low > 1;) {
       const middle = (low + high) >>> 1;
       if ((this.#pages[middle] as Page).first <= key) low = middle;
       else high = middle;

@@ -72,7 +72,7 @@ const fixedBytes: Readonly<Record<number, number>> = { 1: 8, 5: 4 };
  */
 export function fieldsOf(bytes: Buffer, each?: (number: number, value: Raw) => void): RawFields {
   const fields: (Raw | undefined)[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     // Most numbers have one byte. Instances that release 1.0 booted interpret this code, and a call is costly there.
     let tag = bytes[at++] as number;
     if (tag > 127) [tag, at] = [Number(readVarint(bytes, at - 1)), afterVarint];

@@ -76,7 +76,7 @@ const [quote, backslash] = Buffer.from('"\\');
 function* readPaths(store: Buffer): Generator<string> {
   for (let at = store.indexOf(pathOfClient); at >= 0; at = store.indexOf(pathOfClient, at)) {
     const begin = at + pathOfClient.length;
-    for (at = begin; at < store.length && store[at] !== quote; ) at += store[at] === backslash ? 2 : 1;
+    for (at = begin; at < store.length && store[at] !== quote;) at += store[at] === backslash ? 2 : 1;
     yield JSON.parse(`"/${store.toString('utf8', begin, at + 1)}`) as string;
   }
 }

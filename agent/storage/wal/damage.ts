@@ -47,7 +47,7 @@ export async function examineStop(file: FileHandle, position: LogPosition): Prom
 
 /** Returns the byte after the record at a position, as far as its length is known; null if the record is intact. */
 async function readEndOfBrokenRecord(file: FileHandle, { at, checksum }: LogPosition): Promise<number | null> {
-  for (let length = chunkBytes; ; ) {
+  for (let length = chunkBytes; ;) {
     const bytes = await readBytes(file, at, length);
     const record = parseCheckedRecord(bytes, 0, checksum) ?? { end: lengthBytes };
     if ('kind' in record) return null;
@@ -60,7 +60,7 @@ async function readEndOfBrokenRecord(file: FileHandle, { at, checksum }: LogPosi
 async function readEndOfWritten(file: FileHandle, from: number): Promise<number> {
   const chunk = Buffer.allocUnsafe(chunkBytes);
   let end = from;
-  for (let position = from; ; ) {
+  for (let position = from; ;) {
     const { bytesRead } = await file.read(chunk, 0, chunkBytes, position);
     if (bytesRead === 0) return end;
     const bytes = chunk.subarray(0, bytesRead);

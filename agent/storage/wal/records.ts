@@ -93,7 +93,7 @@ export function findLastRecords(file: Buffer): readonly LogRecord[] | null {
   let before: number | null = null;
   // etcd ends a log at a record with such a sector.
   const torn = file.indexOf(Buffer.alloc(sectorBytes));
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     const frame = parseFrame(file, at);
     if (frame === null) break;
     if (torn >= 0 && torn < frame.end - sectorBytes) return null;
@@ -190,7 +190,7 @@ export function findRecordBefore(file: Buffer, index: number): PlacedRecord | nu
  */
 export function* parseRecords(file: Buffer, newest: boolean): Generator<LogRecord, void, void> {
   let checksum = 0;
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     const record = parseRecordAt(file, at, checksum);
     if (record === null) return;
     if (!('kind' in record)) {
@@ -203,7 +203,7 @@ export function* parseRecords(file: Buffer, newest: boolean): Generator<LogRecor
 }
 
 function isTorn(file: Buffer, begin: number, end: number): boolean {
-  for (let at = begin; at < end; ) {
+  for (let at = begin; at < end;) {
     const next = Math.min(end, at - (at % sectorBytes) + sectorBytes);
     if (file.subarray(at, next).every((byte) => byte === 0)) return true;
     at = next;

@@ -9,7 +9,7 @@ export async function* skimFile(file: FileHandle, begin = 0): AsyncGenerator<Ski
   const chunk = Buffer.allocUnsafe(chunkBytes);
   const { size } = await file.stat();
   // A damaged length can lead anywhere.
-  for (let position = begin; position < size; ) {
+  for (let position = begin; position < size;) {
     const { bytesRead } = await file.read(chunk, 0, chunkBytes, position);
     const skimmed = skimRecords(chunk.subarray(0, bytesRead));
     if (skimmed.bytes === 0) return;

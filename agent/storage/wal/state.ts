@@ -84,7 +84,7 @@ export function readWritten(path: string): Buffer {
   try {
     // Only the part that is read takes memory. Joined chunks would take it twice.
     const content = Buffer.allocUnsafe(fstatSync(file).size);
-    for (let readBytes = 0, zeroBytes = 0; ; ) {
+    for (let readBytes = 0, zeroBytes = 0; ;) {
       const chunk = content.subarray(readBytes, readBytes + chunkBytes);
       const bytes = chunk.length === 0 ? 0 : readSync(file, chunk);
       readBytes += bytes;

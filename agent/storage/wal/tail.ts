@@ -80,7 +80,7 @@ export function createLogTail(dataDir: string, first: number, files: LogFiles = 
     if (file === null) return false;
     const { at: begin } = file;
     // The file is filled with zeros, and most rounds find a few entries before them.
-    for (let bytes = chunkBytes / 16; ; ) {
+    for (let bytes = chunkBytes / 16; ;) {
       const { buffer, bytesRead } = await handle.read(
         bytes > chunkBytes ? Buffer.allocUnsafe(bytes) : chunk,
         0,

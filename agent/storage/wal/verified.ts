@@ -42,7 +42,7 @@ export function createVerifiedLog(appliedIndex: number): VerifiedLog {
 
   /** Yields the intact records. Returns the rest of the file if that is a record which is cut short. */
   async function* readRecords(file: FileHandle, bytes: number): AsyncGenerator<Buffer, Buffer | null> {
-    for (let wantedBytes = chunkBytes; ; ) {
+    for (let wantedBytes = chunkBytes; ;) {
       const chunk = await readBytes(file, position.at, Math.min(wantedBytes, bytes - position.at));
       const { intactBytes, nextEnd } = verifyChunk(chunk);
       if (intactBytes > 0) yield chunk.subarray(0, intactBytes);

@@ -100,8 +100,8 @@ async function etcdctl(args: readonly string[], variables: Variables, isLocal: b
 
 /** Returns the path of an etcdctl in the cache of the local clusters. */
 async function obtainEtcdctl(): Promise<string> {
-  const { readFromNode24 } = await import('../shared/node24.ts');
-  return readFromNode24(
+  const { readFromProgram } = await import('../shared/childProgram.ts');
+  return readFromProgram(
     new URL('../../local/etcd/etcdctl.ts', import.meta.url),
     'etcdctl cannot be run: install it from https://etcd.io, in a folder of your PATH',
   );

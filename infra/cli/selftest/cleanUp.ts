@@ -119,7 +119,7 @@ const loggedOut = new WeakSet<Progress>();
 
 /** Repeats work while the session of a profile has expired. The SDK finds a new login at its next call. */
 async function onceLoggedIn<Result>(progress: Progress, work: () => Promise<Result>): Promise<Result> {
-  for (let pause: ReturnType<typeof pauses> | undefined; ; ) {
+  for (let pause: ReturnType<typeof pauses> | undefined; ;) {
     try {
       return await work();
     } catch (error) {

@@ -18,8 +18,7 @@ export interface HaltedPatch {
 
 /** Maintenance abandons a `harmless` patch, takes one back that `crashes`, and leaves an `unproven` one to the operator. */
 export type PatchVerdict =
-  | { readonly verdict: 'harmless' }
-  | { readonly verdict: 'crashes' | 'unproven'; readonly why: string };
+  { readonly verdict: 'harmless' } | { readonly verdict: 'crashes' | 'unproven'; readonly why: string };
 
 /** After these, the agent has restored the old release, or the new instance was terminated: no report shows the crash. */
 const failedStarts: readonly string[] = ['MemberNotUpgraded', 'MemberCrashLooping'] satisfies FaultName[];

@@ -111,7 +111,7 @@ export async function narrowToArchive(
 
 /** Requests the next item before it yields one: another thread then unpacks a part while the caller replays. */
 async function* readAhead<Item>(items: AsyncIterator<Item>): AsyncGenerator<Item> {
-  for (let current = await items.next(); !current.done; ) {
+  for (let current = await items.next(); !current.done;) {
     const next = items.next();
     // Prevents an unhandled rejection: the caller gets the error in order, if it needs that item.
     next.catch(() => {});

@@ -167,7 +167,7 @@ async function runEtcdutl(etcdutl: string, version: string, args: readonly strin
     // It prints a line for each damaged page.
     return (await promisify(execFile)(etcdutl, ['snapshot', ...args], { maxBuffer: Number.POSITIVE_INFINITY })).stdout;
   } catch (error) {
-    const { code, stderr = '' } = error as ExecFileException;
+    const { code, stderr = '' } = error as ExecFileException & { stderr?: string };
     // It has not started, or was ended by a signal.
     if (typeof code !== 'number') throw error;
     const failure = explainExit(version, code, stderr);

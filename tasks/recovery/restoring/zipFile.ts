@@ -54,7 +54,7 @@ export async function listZipEntries(open: OpenFile): Promise<readonly ZipEntry[
   const tooMany = `it is a zip archive with more than ${most.entries} files. ${unpackHint}`;
   if (bytes > most.directoryBytes) throw new UnusableFile(tooMany);
   const entries: ZipEntry[] = [];
-  for (let rest = await readRange(open, at, bytes); rest.length > 0; ) {
+  for (let rest = await readRange(open, at, bytes); rest.length > 0;) {
     if (!isRecord(rest, 0, records.entry)) throw damaged('its directory has an invalid entry');
     const extraAt = records.entry.bytes + rest.readUInt16LE(28);
     const commentAt = extraAt + rest.readUInt16LE(30);

@@ -61,7 +61,7 @@ function planStops(facts: LadderFacts, from: string, to: string): Stop[] {
   const target = parseMinor(to) as Minor;
   const stops: Stop[] = [];
   let at = from;
-  for (let minor = parseMinor(from) as Minor; minor !== target; ) {
+  for (let minor = parseMinor(from) as Minor; minor !== target;) {
     const next = nextMinor(minor) as Minor;
     const begun = findHighestVersion(facts.versions.filter((version) => parseMinor(version) === next));
     // If a halted upgrade has begun the hop, it has prepared it. unprepared.ts finds members that have joined since.

@@ -1,11 +1,11 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseEnvelope } from '../../../agent/commands/envelope.ts';
 import { encodeCommand } from '../../../agent/protocol.ts';
 
 const encode = (value: unknown) => Buffer.from(JSON.stringify(value)).toString('base64');
 /** Limits the time on a slow machine. */
-const bounded = { interruptAfterTimeLimit: 10_000 };
+const bounded = { plugins: [fc.interruptAfterTimeLimit(10_000)] };
 
 /** The JSON with one value replaced, under any key, also an own `__proto__`. */
 function replaced(json: string, path: readonly string[], value: unknown): string {

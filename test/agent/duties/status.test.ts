@@ -3,7 +3,7 @@ import type { Server } from 'node:http';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { afterEach, describe, expect, jest, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { startStatus } from '../../../agent/duties/status.ts';
 import type { Description } from '../../../agent/protocol.ts';
 import { ownAddress } from '../../loopback.ts';

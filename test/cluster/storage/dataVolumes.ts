@@ -55,7 +55,7 @@ function takeAll(file: string): void {
   const opened = openSync(file, 'a');
   const block = Buffer.alloc(1024 * 1024);
   try {
-    for (let size = block.length; size >= 1; ) {
+    for (let size = block.length; size >= 1;) {
       try {
         writeSync(opened, block, 0, size);
       } catch (error) {

@@ -6,7 +6,7 @@ import { DynamoDBClient, GetItemCommand, PutItemCommand } from '@aws-sdk/client-
 import { GetPublicKeyCommand, KMSClient } from '@aws-sdk/client-kms';
 import { marshall } from '@aws-sdk/util-dynamodb';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { authorityPartition } from '#model/record/authorityRecord.ts';
 import { certificateUses, signedKeys } from '#model/security/certificates.ts';
 import { latestPatch } from '#model/versions/minors.ts';

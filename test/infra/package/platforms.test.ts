@@ -11,7 +11,9 @@ import { project } from '../../pages.ts';
 /** Runs a line in a clone without packages. Its Node reports this platform, and its npm only notes the call. */
 function runOn(platform: string, line: string) {
   const cwd = newFolder();
-  const launchers = ['bin.mjs', 'install.mjs', 'launch.sh', 'requireLinux.mjs'].map((name) => `infra/package/${name}`);
+  const launchers = ['bin.mjs', 'install.mjs', 'launch.sh', 'requireLinux.mjs', 'requireNode.mjs'].map(
+    (name) => `infra/package/${name}`,
+  );
   for (const file of [...launchers, 'infra/cli/main.ts', 'package-lock.json'])
     cpSync(join(project, file), join(cwd, file));
   const bin = join(cwd, 'bin');
@@ -72,8 +74,8 @@ test('the CDK app and the commands for AWS reach no file of the Linux kernel, an
   const code = outputFiles.map(({ text }) => text).join('\n');
   expect(code.match(/.*\/(proc|sys)\b.*/g)).toBeNull();
   const started = [...code.matchAll(/(?<![.\w])(?:spawn|exec|execFile)(?:Sync)?\d*(?:\)\(|\(|(?=\)))\s*([^,\n]*)/g)];
-  // `program` is the user's etcdctl. cp and tar only get options that BSD's have too.
+  // `program` is the user's etcdctl. cp only gets options that BSD's has too.
   expect(new Set(started.map(([, program]) => program))).toEqual(
-    new Set(['process.execPath', 'findNode24()', 'program', '"cp"', '"git"', '"npm"', '"tar"']),
+    new Set(['process.execPath', 'program', '"cp"', '"git"', '"npm"']),
   );
 });

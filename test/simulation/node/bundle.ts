@@ -37,7 +37,7 @@ export async function bundled(entry: string): Promise<string> {
     bundle: true,
     platform: 'node',
     format: 'cjs',
-    target: 'node24',
+    target: 'node26',
     external: ['esbuild', 'aws-cdk-lib', 'cdk-nag', '@jest/globals', 'expect'],
     plugins: [changes],
     logLevel: 'error',

@@ -69,7 +69,7 @@ function commonJs(file: string): string {
       bundle: true,
       platform: 'node',
       format: 'cjs',
-      target: 'node24',
+      target: 'node26',
       define: { 'import.meta.url': '"file:///function"' },
       logLevel: 'error',
     });

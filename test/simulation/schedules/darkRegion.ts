@@ -41,7 +41,7 @@ const patienceMs = 30 * 60_000;
 
 /** Takes the first advice, until `status` has no problem. Throws an error if an advised execution fails. */
 export async function followAdviceToFullStrength(scene: Scene): Promise<void> {
-  for (const untilMs = Date.now() + patienceMs; ; ) {
+  for (const untilMs = Date.now() + patienceMs; ;) {
     await sleep(30_000);
     const problems = await readProblems(scene);
     if (problems === '') break;

@@ -105,7 +105,7 @@ export async function redriveAtEachState(
     return how;
   };
   let execution = await starterOf(machine)(scene.cluster, request);
-  for (let [ended, halts] = [await failureOf(scene, execution), 0]; ended !== null; ) {
+  for (let [ended, halts] = [await failureOf(scene, execution), 0]; ended !== null;) {
     await Promise.all(scene.lasting);
     const holdsLock = (await lockOf(scene.cluster))?.holder === execution;
     if (ended.startsWith('ABORTED')) ended = await operator.redrive(execution);

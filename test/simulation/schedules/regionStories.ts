@@ -11,7 +11,7 @@ import { until } from './waits.ts';
 /** Each outage occurs once, in the order of the seed. They share one cluster, whose creation takes much of the CPU time. */
 export const eachOutageInTurn: Story = async (stage) => {
   const { scene, random } = stage;
-  for (let left = regionFaultNames; left.length > 0; ) {
+  for (let left = regionFaultNames; left.length > 0;) {
     const name = random.pick(left);
     left = left.filter((other) => other !== name);
     await until(async () => (hasFullStrength(scene) ? null : 'the cluster is not at full strength'));

@@ -19,6 +19,9 @@ const ofEc2 = (status: number, code: string): Reply => [status, xml('Response/Er
 const ofQuery = (status: number, code: string): Reply => [status, xml('ErrorResponse/Error/Code', code)];
 const throttled = ofEc2(503, 'RequestLimitExceeded');
 let deadline: AbortController;
+let hasDeadline: boolean;
+/** The SDK's own limit for a request of credentials (`CREDENTIAL_REQUEST_TIMEOUT` of `@aws-sdk/core`). */
+const credentialsWithinMs = 60_000;
 const hang: Reply = () => deadline.abort();
 
 beforeEach(() => {
@@ -28,7 +31,12 @@ beforeEach(() => {
   Object.assign(process.env, { ...keys, AWS_REGION: home, REGIONS: `${home},${far}` });
   clearAccountCaches();
   deadline = new AbortController();
-  jest.spyOn(AbortSignal, 'timeout').mockReturnValue(deadline.signal);
+  hasDeadline = false;
+  jest.spyOn(AbortSignal, 'timeout').mockImplementation((ms) => {
+    if (ms === credentialsWithinMs) return new AbortController().signal;
+    hasDeadline = true;
+    return deadline.signal;
+  });
   // The SDK's pauses become 0.
   jest.spyOn(Math, 'random').mockReturnValue(0);
 });
@@ -137,7 +145,7 @@ describe('a profile that assumes a role', () => {
     useProfile(`region=${home}`);
     await serve([[200, xml('DescribeInstancesResponse')]]);
     const late: Reply = (response) => {
-      if (jest.mocked(AbortSignal.timeout).mock.calls.length > 0) deadline.abort();
+      if (hasDeadline) deadline.abort();
       response.end(assumed);
     };
     await serve([late], 'AWS_ENDPOINT_URL_STS');

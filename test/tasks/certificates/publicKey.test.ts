@@ -1,7 +1,7 @@
 /** Only P-256 keys in OpenSSL's encoding are certified. */
 import { createPublicKey, generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parsePublicKey } from '../../../tasks/certificates/publicKey.ts';
 import { forAll } from '../../forAll.ts';
 import { createTestAuthority } from './testAuthority.ts';

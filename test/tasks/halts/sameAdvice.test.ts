@@ -1,6 +1,6 @@
 /** A halt and `status` each read AWS and the agents themselves. For the same world, they advise the same. */
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Description } from '../../../agent/protocol.ts';
 import { findWaysOut } from '../../../infra/cli/status/problems/haltedOperation.ts';
 import { readStatus } from '../../../infra/cli/status/read/readStatus.ts';

@@ -1,7 +1,7 @@
 /** Values as people type them, and the right result for each. */
 
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import * as v from 'valibot';
 import { whyKnownBad } from '#model/versions/hops.ts';
 import { minors, parseMinor } from '#model/versions/versions.ts';

@@ -1,6 +1,6 @@
 /** Inputs of the state machines as operators type them, and the right result for each. Single values: readers.test.ts. */
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { MachineInput } from '../../../tasks/input/machineInput.ts';
 import { machineInputs } from '../../../tasks/inputs.ts';
 import { forAll } from '../../forAll.ts';

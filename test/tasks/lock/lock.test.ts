@@ -1,7 +1,7 @@
 import { DynamoDBClient, paginateScan } from '@aws-sdk/client-dynamodb';
 import { unmarshall } from '@aws-sdk/util-dynamodb';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { LockRecord } from '#model/record/record.ts';
 import { listed } from '../../../tasks/aws/pages.ts';
 import { readLock } from '../../../tasks/aws/record.ts';

@@ -9,8 +9,7 @@ import type { Description } from '../../../protocol.ts';
 
 /** The flags with which etcd refuses revoked certificates, or why it must not start yet. */
 export type AccessAtStart =
-  | { readonly flags: readonly string[]; readonly takenBack: TakenBack }
-  | { readonly hold: string };
+  { readonly flags: readonly string[]; readonly takenBack: TakenBack } | { readonly hold: string };
 
 export interface Transport {
   /** Paths of the files that etcd is started with. */

@@ -28,11 +28,7 @@ export const allCertificatesEnded = 'certificates ended';
 export const regionsUnknown = 'regions unknown';
 
 export type Cause =
-  | Heading
-  | typeof regionsUnknown
-  | typeof atWork
-  | typeof noAgentReached
-  | typeof allCertificatesEnded;
+  Heading | typeof regionsUnknown | typeof atWork | typeof noAgentReached | typeof allCertificatesEnded;
 
 /** A heading, optionally limited to problems or reasons with one of the codes. */
 type Consequence = Heading | readonly [heading: Heading, ...codes: ReasonCode[]];

@@ -127,7 +127,7 @@ async function openTcp(address: string, port: number, answer: Answering, connect
     connection.on('error', () => connection.destroy());
     connection.setTimeout(idleMs, () => connection.destroy());
     let buffered: Buffer = Buffer.alloc(0);
-    connection.on('data', (piece) => {
+    connection.on('data', (piece: Buffer) => {
       buffered = Buffer.concat([buffered, piece]);
       // Over TCP, each message starts with its length.
       while (buffered.length >= 2 && buffered.length >= 2 + buffered.readUInt16BE(0)) {

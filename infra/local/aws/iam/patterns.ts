@@ -1,6 +1,6 @@
 /** Patterns in policies: `*` matches any characters, `?` exactly one. Pure. */
 
-/** The local AWS runs on Node 24. The project's types omit this function, because Node 20 lacks it. */
+/** The project's types omit this function, because agents can run on Node 22, which lacks it. */
 const { escape: escapePattern } = RegExp as unknown as { escape(text: string): string };
 
 const memory = new Map<string, RegExp>();

@@ -90,14 +90,7 @@ export interface ParallelState extends Flow, Recovery {
 }
 
 export type State =
-  | PassState
-  | TaskState
-  | ChoiceState
-  | WaitState
-  | SucceedState
-  | FailState
-  | MapState
-  | ParallelState;
+  PassState | TaskState | ChoiceState | WaitState | SucceedState | FailState | MapState | ParallelState;
 
 /** The states of a state machine, of a Parallel's branch or of a Map's processor. */
 export interface Machine {

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { createServer } from 'node:http2';
+import { createServer, type ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { type Duplex, Readable } from 'node:stream';
 import { describe, expect, test } from '@jest/globals';
@@ -25,7 +25,7 @@ test('a call sends one frame with the headers of gRPC, over TLS 1.2 or later', a
 test('calls succeed while large messages wait to be sent on their connection', async () => {
   const server = createServer().listen(0, '127.0.0.1');
   server.on('session', (session) => onTestFinished(() => session.destroy()));
-  server.on('stream', (stream) => {
+  server.on('stream', (stream: ServerHttp2Stream) => {
     stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' })).on('error', () => {});
     stream.resume().on('end', () => {
       if (stream.destroyed) return;

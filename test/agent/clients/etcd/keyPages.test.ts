@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type Page, type PageRequest, pagesOf } from '../../../../agent/clients/etcd/etcdKeys.ts';
 
 /** Keys are hex here, which sorts as their bytes do. */
@@ -43,7 +43,12 @@ test('each key of the prefix is read once, in order, whatever its bytes', () => 
   const keys = fc.array(bytes(1, 6), { minLength: 300, maxLength: 600 });
   const pageSizes = fc.integer({ min: 1, max: 3 });
   return fc.assert(
-    fc.asyncProperty(keys, bytes(0, 1), pageSizes, async (...args) => void (await readAll(...args))),
+    fc.asyncProperty(
+      keys,
+      bytes(0, 1),
+      pageSizes,
+      async (all, prefix, size) => void (await readAll(all, prefix, size)),
+    ),
     { seed: 1 },
   );
 });

@@ -1,6 +1,6 @@
 /** What the agents take from the secret of an adoption, however its files were made and pasted. */
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { AdoptionPhase } from '#model/record/adoption.ts';
 import { createOldAccess } from '../../../../agent/duties/certificates/oldAccess.ts';
 import { forAll } from '../../../forAll.ts';

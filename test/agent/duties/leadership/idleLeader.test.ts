@@ -66,7 +66,7 @@ beforeEach(() => {
 });
 
 async function pass(minutes: number): Promise<void> {
-  for (const endMs = nowMs + minutes * 60_000; nowMs < endMs; ) {
+  for (const endMs = nowMs + minutes * 60_000; nowMs < endMs;) {
     nowMs += 30_000;
     if (working.includes(leader) && !isAwsDown) lastAt = new Date(nowMs).toISOString();
     for (const name of working) await rounds.get(name)?.();

@@ -106,7 +106,7 @@ beforeEach(() => {
 
 /** Each agent runs a round every five seconds. */
 async function pass(seconds: number, isKnown = true): Promise<void> {
-  for (const endMs = nowMs + seconds * 1_000; nowMs < endMs; ) {
+  for (const endMs = nowMs + seconds * 1_000; nowMs < endMs;) {
     nowMs += 5_000;
     for (const name of names) sync(name);
     for (const name of names) {

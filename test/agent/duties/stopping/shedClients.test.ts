@@ -92,7 +92,7 @@ function sickMember(changes: Partial<World> = {}) {
     if (world.nowMs - stoppedAtMs >= 5_000) Object.assign(world, world.whileDown);
   }
   async function drain(): Promise<void> {
-    for (const untilMs = world.nowMs + world.namesMoveMs; stoppedAtMs !== null && world.nowMs < untilMs; )
+    for (const untilMs = world.nowMs + world.namesMoveMs; stoppedAtMs !== null && world.nowMs < untilMs;)
       await new Promise(setImmediate);
   }
   const turns: MembershipTurns = {

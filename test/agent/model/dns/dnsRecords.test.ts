@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Batch } from '#model/dns/dnsBatches.ts';
 import { type DnsDecision, decideDnsChanges as decideAllChanges, planRemoval } from '#model/dns/dnsChanges.ts';
 import { canonicalName, isWithin, sortKey } from '#model/dns/dnsNames.ts';

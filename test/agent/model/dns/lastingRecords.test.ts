@@ -1,7 +1,7 @@
 /** The names that last as long as the cluster, in a zone that changes by the rules of the local Route 53. */
 
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { listOwnedNames } from '#model/dns/advertisedName.ts';
 import type { RecordChange } from '#model/dns/dnsBatches.ts';
 import { decideDnsChanges, planRemoval } from '#model/dns/dnsChanges.ts';

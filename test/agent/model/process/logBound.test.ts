@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { leastVolume } from '#model/data/volumeSpace.ts';
 import { buildLogVariables, findCatchUpEntries, type LogBound } from '#model/process/logBound.ts';
 import {

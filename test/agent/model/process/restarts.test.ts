@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type EtcdExit, keepsFailing, listFailedRuns, planNextStart, stableRunMs } from '#model/process/restarts.ts';
 import { forAll } from '../../../forAll.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { memoryVariables } from '#model/process/memory.ts';
 import { chooseTiming, longestElectionMs, timingArguments, worstRoundTripMs } from '#model/process/timing.ts';
 import { type EtcdTuning, isTunedAs, tuningArguments, withTuning } from '#model/process/tuning.ts';

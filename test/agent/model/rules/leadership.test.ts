@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { KnownMember } from '#model/rules/knownMembers.ts';
 import { awayAllowedMs, decideLeadership, type LeadershipFacts, slowAllowedMs } from '#model/rules/leadership.ts';
 import { quorum } from '#model/rules/membership.ts';

@@ -1,7 +1,7 @@
 /** Invariants of joining, leaving and housekeeping, for any observation of an agent. */
 
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decideHousekeeping, newMemberDeadlineMs } from '#model/rules/housekeeping.ts';
 import { decideJoin, type JoinFacts } from '#model/rules/joining.ts';
 import { type KnownMember, settleMs } from '#model/rules/knownMembers.ts';

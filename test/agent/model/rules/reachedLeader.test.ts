@@ -1,6 +1,6 @@
 /** The leader is a member that the others reach, and no two rules pull at the leadership. */
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Diagnosis } from '#model/rules/diagnosis.ts';
 import { findBrakeEndMs } from '#model/rules/interventions.ts';
 import type { KnownMember } from '#model/rules/knownMembers.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { stepTimeoutMs } from '#model/rules/deadlines.ts';
 import type { KnownMember } from '#model/rules/knownMembers.ts';
 import { quorum } from '#model/rules/membership.ts';

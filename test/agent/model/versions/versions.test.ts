@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { gatewayPrefix, getMinorFacts, latestPatch } from '#model/versions/minors.ts';
 import {
   compareVersions,

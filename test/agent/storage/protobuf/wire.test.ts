@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decode, encode, type Message } from '#storage/protobuf/wire.ts';
 import { forAll } from '../../../forAll.ts';
 

@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Entry } from '#storage/protobuf/messages.ts';
 import { bytesIn, field, fieldsOf } from '#storage/protobuf/wire.ts';
 import { createRenumbering, selectOmitted } from '#storage/rewrite/appliedEntries.ts';

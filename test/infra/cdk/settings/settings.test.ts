@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { minors, parseMinor } from '#model/versions/versions.ts';
 import { parseSettings, settingsFromContext } from '../../../../infra/cdk/settings/settings.ts';
 import { forAll } from '../../../forAll.ts';

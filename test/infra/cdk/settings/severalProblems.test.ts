@@ -1,6 +1,6 @@
 /** A synthesis takes a while, so one attempt must show all that is wrong, and nothing that is right. */
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { settingsOfApp } from '../../../../infra/cdk/settings/cdkJson.ts';
 import { parseSettings } from '../../../../infra/cdk/settings/settings.ts';
 import { forAll } from '../../../forAll.ts';

@@ -89,7 +89,7 @@ export async function startNamedEtcd(version: string, address: string): Promise<
     },
     async newEntries() {
       const entries: LogRecord[] = [];
-      for (const { index } = await status(); tail.next <= index; ) entries.push(...(await tail.read(index)));
+      for (const { index } = await status(); tail.next <= index;) entries.push(...(await tail.read(index)));
       return entries;
     },
     async snapshot() {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { BootstrapRecord } from '#model/record/record.ts';
 import type { LedgerEntry } from '../../../../agent/protocol.ts';
 import type { GroupInstance } from '../../../../tasks/aws/group.ts';

@@ -1,7 +1,7 @@
 /** Which certificate authority signs, and how a new one replaces it. */
 
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   type AuthorityKey,
   type AuthorityMove,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { certificateUses } from '#model/security/certificates.ts';
 import type { DescribedGroup } from '../../../../tasks/aws/group.ts';
 import type { DescribedInstance } from '../../../../tasks/aws/instances.ts';

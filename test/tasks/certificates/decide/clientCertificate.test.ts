@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseClientCertificateOptions } from '../../../../infra/cli/clientCertificate/options.ts';
 import { isRefused } from '../../../../tasks/certificates/decide/certificateRefusal.ts';
 import { clientContents, judgeClient } from '../../../../tasks/certificates/decide/clientCertificate.ts';

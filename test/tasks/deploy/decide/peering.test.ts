@@ -1,7 +1,7 @@
 /** Two regions' networks: which calls connect them, and which remove the connection. */
 
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { PeeringConnection, RegionNetwork, Route } from '../../../../tasks/aws/networks.ts';
 import {
   liveStatuses,

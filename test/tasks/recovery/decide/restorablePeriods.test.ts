@@ -1,6 +1,6 @@
 /** The single pass of `backups` over the log, against following the log from each backup as a restore does. */
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { farApartMs } from '#model/data/timeline.ts';
 import { archivedBackupKey, logPartKey } from '#model/formats/archive.ts';
 import { followLog, parseBackupKeys, parsePartKeys } from '../../../../tasks/recovery/decide/archivedState.ts';

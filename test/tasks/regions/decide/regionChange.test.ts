@@ -1,7 +1,7 @@
 /** MultiregionMigration: its plan and its steps, also after interruptions and reversals. */
 
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { chooseTiming } from '#model/process/timing.ts';
 import type { RegionChangeRecord, TimingRecord } from '#model/record/record.ts';
 import type { GroupState } from '../../../../tasks/aws/group.ts';

@@ -1,6 +1,6 @@
 /** Facts of a cluster in several regions for the decisions of a region change. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { RegionChangeRecord } from '#model/record/record.ts';
 import type { GroupState } from '../../../../tasks/aws/group.ts';
 import { whyLayoutIsRefused } from '../../../../tasks/regions/decide/regionLayout.ts';

@@ -1,7 +1,7 @@
 /** Which connections security groups allow, compared with a check of every address. */
 
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { SecurityRule } from '../../../../tasks/aws/securityGroups.ts';
 import { isCovered } from '../../../../tasks/input/ipv4Blocks.ts';
 import { admits, securityProblems } from '../../../../tasks/regions/decide/securityRules.ts';

@@ -1,7 +1,7 @@
 /** Which instances an abandoned region change removes. */
 
 import { expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { applyMove, listMoves } from '../../../../tasks/regions/decide/regionLayout.ts';
 import { findUnjoinedInstances } from '../../../../tasks/regions/decide/unjoined.ts';
 import type { RegionMembers } from '../../../../tasks/regions/tasks.ts';

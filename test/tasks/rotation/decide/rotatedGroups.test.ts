@@ -1,7 +1,7 @@
 /** A rotation in two regions: one group after the other, the home region last, each restored before the next one. */
 
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { RotationRecord } from '#model/record/rotationRecord.ts';
 import { rotationView } from '../../../../infra/cli/operations/views/rotation.ts';
 import type { GroupState } from '../../../../tasks/aws/group.ts';
@@ -220,7 +220,7 @@ test('a rotation replaces each instance once after any interruptions, one at a t
     500,
     sizes,
     fc.array(fc.boolean(), { maxLength: 80 }),
-    fc.infiniteStream(fc.nat()),
+    fc.iterator(fc.nat(), { minLength: Number.POSITIVE_INFINITY }),
     ([atHome = 0, elsewhere = 0], crashes, chance) => {
       const suspendedProcesses = ['AZRebalance'];
       const of = (region: string, size: number) =>

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { RotationRecord } from '#model/record/rotationRecord.ts';
 import type { GroupState } from '../../../../tasks/aws/group.ts';
 import { buildRotationPlan, describeUnknownInstances } from '../../../../tasks/rotation/decide/rotationPlan.ts';

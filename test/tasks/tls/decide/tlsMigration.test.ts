@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type TransportMode, transports } from '#model/record/start.ts';
 import type { MemberSecurity } from '../../../../agent/protocol.ts';
 import type { ClusterFacts } from '../../../../tasks/cluster/decide/clusterFacts.ts';

@@ -1,7 +1,7 @@
 /** The upgrade path: one minor at a time, with the requirements of each hop. */
 
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { getHopFacts, nextMinor, whyKnownBad } from '#model/versions/hops.ts';
 import { latestPatch } from '#model/versions/minors.ts';
 import { compareVersions, type Minor, minors, parseMinor } from '#model/versions/versions.ts';

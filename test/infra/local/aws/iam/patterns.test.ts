@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { isActionLike, isLike, isResourceLike } from '../../../../../infra/local/aws/iam/patterns.ts';
 import { forAll } from '../../../../forAll.ts';
 

@@ -9,7 +9,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
 import { App, Stack } from 'aws-cdk-lib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseEnvelope } from '../../../../../agent/commands/envelope.ts';
 import { createCommandDocument } from '../../../../../infra/cdk/members/commandDocument.ts';
 import type { Ec2 } from '../../../../../infra/local/aws/ec2/index.ts';
@@ -93,7 +93,7 @@ describe('the parameter of the command document', () => {
       // The agent checks the payload again and rejects everything that is not a command.
       expect(() => parseEnvelope(payload)).toThrow(expect.objectContaining({ name: 'InvalidInput' }));
     });
-    await fc.assert(property, { numRuns: 150, interruptAfterTimeLimit: 20_000 });
+    await fc.assert(property, { numRuns: 150, plugins: [fc.interruptAfterTimeLimit(20_000)] });
   });
 
   test.each([[[]], [['YWJj', 'YWJj']], [['YWJj', "'; touch ran; '"]]])('accepts one value, not %j', async (values) => {

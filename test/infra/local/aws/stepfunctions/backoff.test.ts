@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { matchesError } from '../../../../../infra/local/aws/stepfunctions/errors.ts';
 import { retryDelaySeconds } from '../../../../../infra/local/aws/stepfunctions/recovery.ts';
 import { forAll } from '../../../../forAll.ts';
