@@ -11,7 +11,7 @@ import { etcdctlVersion } from '../infra/local/etcd/resolve.ts';
 
 /** Returns why no program can be built on this machine; null if one can. */
 export function whyNoGo(): string | null {
-  return spawnSync('go', ['version']).status === 0 ? null : 'Go 1.21 or newer is not on the PATH';
+  return spawnSync('go', ['version']).status === 0 ? null : 'Go 1.27 or newer is not on the PATH';
 }
 
 /**

@@ -12,13 +12,13 @@ import { promisify } from 'node:util';
 
 /** Requirements for pip by name. The first one names the virtual environment. */
 const requirements = {
-  awscli: ['awscli==1.45.11'],
-  botocore: ['botocore==1.45.8'],
-  moto: ['moto[server]==5.2.5'],
-  'cfn-lint': ['cfn-lint==1.63.0'],
+  awscli: ['awscli==1.46.3'],
+  botocore: ['botocore==1.45.15'],
+  moto: ['moto[server]==5.2.7'],
+  'cfn-lint': ['cfn-lint==1.65.0'],
   // moto's KMS keys need cryptography.
-  ministack: ['ministack==1.5.33', 'cryptography==51.0.1'],
-  patroni: ['patroni[etcd3,psycopg3]==4.1.5'],
+  ministack: ['ministack==1.6.4', 'cryptography==51.0.1'],
+  patroni: ['patroni[etcd3,psycopg3]==4.1.6'],
 } as const;
 
 export type PythonTool = keyof typeof requirements;

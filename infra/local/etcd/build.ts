@@ -56,7 +56,7 @@ interface Toolchain {
 function toolchainOf(program: Program, version: string): Toolchain {
   if (compareVersions(version, '3.4.0') < 0) return { go: 'go1.20.14', module: 'github.com/coreos/etcd' };
   if (compareVersions(version, '3.5.0') < 0) return { go: 'go1.20.14', module: 'go.etcd.io/etcd' };
-  return { go: 'go1.26.8', module: `go.etcd.io/etcd/${program === 'etcd' ? 'server' : program}/v3` };
+  return { go: 'go1.27.5', module: `go.etcd.io/etcd/${program === 'etcd' ? 'server' : program}/v3` };
 }
 
 /** Returns the environment of a build. Builds with the same one share their compiled packages. */
@@ -125,10 +125,10 @@ async function requireGo(go: string, env: NodeJS.ProcessEnv, fetching: () => voi
   try {
     const version = (await runProgram('go', ['env', 'GOVERSION'], { env })).trim();
     if (version !== go)
-      throw new Error(`the build needs ${go}, which Go 1.21 or newer downloads by itself; found ${version}`);
+      throw new Error(`the build needs ${go}, which Go 1.27 or newer downloads by itself; found ${version}`);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
-    throw new Error('the build needs Go 1.21 or newer on the PATH (https://go.dev/doc/install)');
+    throw new Error('the build needs Go 1.27 or newer on the PATH (https://go.dev/doc/install)');
   } finally {
     clearInterval(timer);
   }

@@ -79,7 +79,7 @@ function listRemedies(program: Program, { version, arch, obstacle }: MissingRele
   const remedies: string[] = [];
   if (obstacle === 'unreachable')
     remedies.push('allow downloads from github.com and *.githubusercontent.com (a proxy belongs in HTTPS_PROXY)');
-  if (isBuildable(program, version)) remedies.push('install Go 1.21 or newer, with access to its module proxy');
+  if (isBuildable(program, version)) remedies.push('install Go 1.27 or newer, with access to its module proxy');
   else if (obstacle === 'notPublished')
     remedies.push(`choose a published version, or one that Go can build (${buildableVersions().join(', ')})`);
   const source = obstacle === 'noChecksum' ? ` from ${officialUrl(version, arch)}` : '';
