@@ -15,7 +15,7 @@ const etcd = new EtcdCluster(stack, 'Orders', { cluster: 'orders', vpc, members:
 
 const service = new NodejsFunction(stack, 'Service', {
   entry: 'handler.ts',
-  runtime: Runtime.NODEJS_24_X,
+  runtime: Runtime.NODEJS_26_X,
   // After weeks without a call, the function that signs its certificate needs up to two minutes.
   timeout: Duration.minutes(3),
   vpc,

@@ -27,7 +27,7 @@ const tools = `## Node, the CDK and Linux
 
 | part | supported |
 | --- | --- |
-| the construct and the command | Node 20 (from ${manifest.engines.node.replace('>=', '')}), 22 and 24 |
+| the construct and the command | Node ${manifest.engines.node.replace('>=', '')} |
 | the CDK | \`aws-cdk-lib\` ${manifest.peerDependencies['aws-cdk-lib'].replace('^', '')} and later, and \`cdk-nag\` 2 and 3 |
 | deployments, and commands for a cluster on AWS | Linux and macOS, on x64 and arm64 |
 | a local cluster, and the tests | Linux on x64 and arm64. [Elsewhere](local.md#macos-and-windows), a dev container or WSL 2 |
@@ -37,7 +37,7 @@ const tools = `## Node, the CDK and Linux
 
 From six months before one of these days, the daily [check](maintenance.md#what-is-pending) reports it, \`status --verbose\` shows that, and \`cdk synth\` prints a note. An instance runs Node 22 only if its image has that one, or offers no Node 24. \`cdk synth\` cannot know that.`;
 
-const appliance = `Once Lambda refuses the runtime, this release can neither deploy a new cluster nor a [clone](backup-and-restore.md#clone-a-cluster). Running clusters continue. In an emergency, set \`"lambdaRuntime"\` to a runtime that Lambda accepts, such as \`"nodejs26.x"\`.
+const appliance = `Once Lambda refuses the runtime, this release can neither deploy a new cluster nor a [clone](backup-and-restore.md#clone-a-cluster). Running clusters continue. In an emergency, set \`"lambdaRuntime"\` to a runtime that Lambda accepts.
 
 ## The appliance itself
 

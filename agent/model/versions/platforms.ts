@@ -11,11 +11,12 @@ export interface Platform {
   readonly source: string;
 }
 
-export const defaultLambdaRuntime = 'nodejs24.x';
-/** The major release of Node that the user data prefers. */
+export const defaultLambdaRuntime = 'nodejs26.x';
+/** The major release of Node that the user data prefers: the newest that Amazon Linux 2023 offers. */
 export const preferredNode = 24;
 
 const newInstances = 'Update the appliance, and replace the instances';
+const lambdaRuntimes = 'https://docs.aws.amazon.com/lambda/latest/dg/lambda-runtimes.html';
 const nodeSchedule = 'https://github.com/nodejs/Release#release-schedule';
 
 /** By the runtime of a function, `node` and the major release on an instance, or `linux`. */
@@ -24,8 +25,15 @@ export const platforms: Readonly<Record<string, Platform>> = {
     name: 'the Lambda runtime nodejs24.x',
     endsOn: '2028-04-30',
     consequence: 'Lambda plans to refuse new functions from 2028-06-01, and their updates from 2028-07-01',
+    remedy: 'Remove the setting lambdaRuntime, and deploy',
+    source: lambdaRuntimes,
+  },
+  'nodejs26.x': {
+    name: 'the Lambda runtime nodejs26.x',
+    endsOn: '2029-04-30',
+    consequence: 'Lambda plans to refuse new functions from 2029-06-01, and their updates from 2029-07-01',
     remedy: 'Update the appliance, or set lambdaRuntime to a later runtime',
-    source: 'https://docs.aws.amazon.com/lambda/latest/dg/lambda-runtimes.html',
+    source: lambdaRuntimes,
   },
   node22: {
     name: 'Node 22 on the instances',

@@ -87,6 +87,7 @@ function bundleTasks(folder: string): void {
       // The functions share most of their code, such as the AWS clients, so it is compiled and uploaded once.
       splitting: true,
       chunkNames: 'shared/[hash]',
+      // The oldest runtime that the setting `lambdaRuntime` allows.
       target: 'node24',
     });
 }

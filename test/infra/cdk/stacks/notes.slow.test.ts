@@ -49,7 +49,7 @@ test('an imported key and the near ends get notes, which --strict allows, and la
   const arn = 'arn:aws:kms:eu-west-1:123456789012:key/1234abcd-12ab-34cd-56ef-1234567890ab';
   const { cluster, messages } = synthesizeOn('2029-01-01', (stack) => ({
     volumeKeyArn: Key.fromKeyArn(stack, 'Key', arn),
-    lambdaRuntime: 'nodejs26.x',
+    lambdaRuntime: 'nodejs28.x',
   }));
   expect(messages).toEqual([
     expect.stringMatching(/^info .*volumeKeyArn.*key-for-volumes/),
@@ -59,7 +59,7 @@ test('an imported key and the near ends get notes, which --strict allows, and la
   const runtimes = ofType(cluster.template as Template, 'AWS::Lambda::Function').map(
     ([, one]) => one.Properties.Runtime,
   );
-  expect(new Set(runtimes)).toEqual(new Set(['nodejs26.x']));
+  expect(new Set(runtimes)).toEqual(new Set(['nodejs28.x']));
 });
 
 test('alarms of another region or account get notes', () => {

@@ -177,7 +177,7 @@ export const settingChanges: {
   volumeThroughput: [{ to: 500 }],
   recoveryMemoryMiB: [{ to: 4_096 }],
   recoveryStorageMiB: [{ to: 8_192 }],
-  lambdaRuntime: [{ to: 'nodejs26.x' }],
+  lambdaRuntime: [{ to: 'nodejs24.x' }],
   httpProxy: [{ to: httpProxy }],
   noProxy: [{ to: demandingAccount.noProxy, beside: { httpProxy } }],
 };
