@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { openTestCluster } from '../cluster/support/cluster.ts';
+import { installInstanceNode } from '../instanceNode.ts';
 
 export interface Memory {
   readonly rssMiB: number;
@@ -13,7 +14,7 @@ const server = "require('node:http').createServer((_, r) => r.end()).listen(0, '
 
 export async function measureMemory(etcd: string, minutes: number): Promise<{ agent: Memory; node: Memory }> {
   const cluster = await openTestCluster({ members: 1, etcd, tls: true });
-  const bare = spawn(process.execPath, ['-e', server], { stdio: 'ignore' });
+  const bare = spawn(installInstanceNode(), ['-e', server], { stdio: 'ignore' });
   try {
     await cluster.ended(cluster.firstExecution);
     await new Promise((resolve) => setTimeout(resolve, minutes * 60_000));

@@ -7,6 +7,7 @@ import { latestPatch } from '#model/versions/minors.ts';
 import { isSupported } from '#model/versions/versions.ts';
 import { defaultEtcdVersion } from '../../infra/cdk/settings/settingsSchema.ts';
 import { rotate } from '../cluster/support/executions.ts';
+import { installInstanceNode } from '../instanceNode.ts';
 import { reportAdoption } from './adoption.ts';
 import { reportDelay, reportRecovery } from './archive.ts';
 import { reportArchiveCost, reportSnapshots } from './archiveCost.ts';
@@ -106,6 +107,7 @@ Only on request, for the setting boundLog:
 `;
 
 async function main(): Promise<void> {
+  process.env.INSTANCE_NODE = installInstanceNode();
   const rounds = Number(values.rounds ?? 3);
   const only = values.only.split(',');
   await reportMainJobs(only);

@@ -8,6 +8,7 @@ import { releaseArchive } from '../../infra/local/etcd/archive.ts';
 import { progressPrinter } from '../../infra/local/etcd/progress.ts';
 import { goClient } from '../applications/goClient.ts';
 import { whyNoGo } from '../goProgram.ts';
+import { installInstanceNode } from '../instanceNode.ts';
 import { installPackage } from '../packages.ts';
 import { prepareImage } from './image.ts';
 
@@ -25,6 +26,7 @@ export function whyNoHosts(): string | null {
 
 export async function prepareHosts(say: (line: string) => void): Promise<void> {
   await prepareImage(say);
+  installInstanceNode();
   const missing = spawnSync('nft', ['--version']).error && installPackage('nftables', 'the test of lost packets');
   if (missing) throw new Error(missing);
   if (whyNoGo() === null) await goClient.install();

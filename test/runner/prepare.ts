@@ -4,6 +4,7 @@ import { releaseArchive } from '../../infra/local/etcd/archive.ts';
 import { progressPrinter } from '../../infra/local/etcd/progress.ts';
 import { etcdctlVersion, resolveEtcd, resolveEtcdctl } from '../../infra/local/etcd/resolve.ts';
 import { chromiumOrInstall } from '../chromium.ts';
+import { installInstanceNode } from '../instanceNode.ts';
 import { installPackage } from '../packages.ts';
 import { installPythonTool, pythonToolMissing } from '../pythonTools.ts';
 import { isSimulated, kindOf, mainFiles } from '../suites.ts';
@@ -14,8 +15,10 @@ export async function prepareFor(files: readonly string[]): Promise<void> {
   const { currentReleases, etcdVersions, mainReleases } = await import('../etcdVersions.ts');
   const ofSystem = files.filter((file) => kindOf(file) !== 'quick' && !isSimulated(file));
   if (ofSystem.length === 0) return;
-  if (ofSystem.every((file) => mainFiles.includes(file))) return installEtcd(mainReleases);
-  await installEtcd([...new Set([...etcdVersions, ...currentReleases])]);
+  const isMainJob = ofSystem.every((file) => mainFiles.includes(file));
+  await installEtcd(isMainJob ? mainReleases : [...new Set([...etcdVersions, ...currentReleases])]);
+  process.env.INSTANCE_NODE = installInstanceNode();
+  if (isMainJob) return;
   await installEtcdctl();
   say(`Chromium: ${chromiumOrInstall() ?? 'not here; the tests of the page in a browser are skipped'}`);
 }

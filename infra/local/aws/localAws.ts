@@ -31,6 +31,8 @@ export interface LocalAwsOptions {
   readonly slow?: SlowTimes | undefined;
   /** As in `LocalContext`. */
   readonly memoryMiB?: number | undefined;
+  /** As in `LocalContext`. */
+  readonly instanceNode?: string | undefined;
   /** If it throws, the instance does not boot. Simulates a broken image. */
   readonly beforeBoot?: Ec2Options['beforeBoot'];
   /**
@@ -111,6 +113,7 @@ export async function openLocalAws({ folder, resume = true, ...options }: LocalA
       dnsDelayMs: dnsDelayIn(process.env.LOCAL_AWS_DNS_DELAY_MS) ?? options.dnsDelayMs ?? 0,
       slow: process.env.LOCAL_AWS_SLOW ? slowTimes : options.slow,
       memoryMiB: options.memoryMiB,
+      instanceNode: options.instanceNode,
     };
     return localAwsOf(await openRegions(context, { resume, ...options }), close);
   } catch (error) {

@@ -105,6 +105,7 @@ export async function openTestCluster(options: TestClusterOptions): Promise<Test
   const localAws = await openAnnouncedAws({
     folder,
     memoryMiB: options.memoryMiB,
+    instanceNode: process.env.INSTANCE_NODE,
     slow: options.slow,
     links: options.links ?? typeof options.members !== 'number',
     ...(beforeBoot && {

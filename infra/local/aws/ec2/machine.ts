@@ -62,6 +62,7 @@ export function createMachine(
   const { instanceId, address, zone } = source.instance();
   const root = join(context.folder, 'instances', instanceId);
   const bundle = join(root, agentBundle);
+  const node = context.instanceNode ?? process.execPath;
   const listenAddress = links.listenAddress(address);
   const environment = {
     PATH: `${join(root, 'usr/local/bin')}:${process.env.PATH ?? '/usr/bin:/bin'}`,
@@ -142,7 +143,7 @@ export function createMachine(
     }
     if (stopped) return;
     writeClusterFile(root, source.instance().userData);
-    await installAgent(root, bundle, release, objects);
+    await installAgent(root, node, release, objects);
   }
 
   return {
@@ -161,7 +162,9 @@ export function createMachine(
       metadata = await startMetadata(source);
       if (!stopped) await links.open({ instanceId, address, zone, root });
       if (stopped) return disconnect();
-      if (!existsSync(bundle)) await runUserData();
+      // The Node of the first boot may have been moved or deleted.
+      if (existsSync(bundle)) writeLauncher(root, node);
+      else await runUserData();
       startAgent();
     },
     async stop() {
@@ -221,7 +224,7 @@ function isThere(objects: Objects, { bucket, key }: AgentRelease): boolean {
 }
 
 /** Does what user data does on EC2: downloads the agent, checks it and adds `etcd-agent` to the PATH. */
-async function installAgent(root: string, bundle: string, release: AgentRelease, objects: Objects): Promise<void> {
+async function installAgent(root: string, node: string, release: AgentRelease, objects: Objects): Promise<void> {
   const { bucket, key, sha256 } = release;
   const object = objects.get(bucket, key);
   if (object === null) throw new Error(`user data: s3://${bucket}/${key} does not exist`);
@@ -229,19 +232,22 @@ async function installAgent(root: string, bundle: string, release: AgentRelease,
   const actual = createHash('sha256').update(bytes).digest('hex');
   if (actual !== sha256)
     throw new Error(`user data: the SHA-256 of s3://${bucket}/${key} is ${actual}, expected ${sha256}`);
-  const bin = join(root, 'usr/local/bin/etcd-agent');
-  mkdirSync(join(root, 'usr/local/bin'), { recursive: true });
+  const bundle = join(root, agentBundle);
   // The data volume.
   mkdirSync(join(root, 'var/lib/etcd'), { recursive: true });
   mkdirSync(join(bundle, '..'), { recursive: true });
-  writeFileSync(
-    bin,
-    launcher({ node: `'${process.execPath}' ${nodeOptions}`, bundle, releases: layoutBelow(root).agentReleases }),
-  );
-  chmodSync(bin, 0o755);
+  writeLauncher(root, node);
   // Renamed when complete, because the existence of the bundle marks a finished boot.
   writeFileSync(`${bundle}.part`, bytes);
   renameSync(`${bundle}.part`, bundle);
+}
+
+function writeLauncher(root: string, node: string): void {
+  const file = join(root, 'usr/local/bin/etcd-agent');
+  const [bundle, releases] = [join(root, agentBundle), layoutBelow(root).agentReleases];
+  mkdirSync(dirname(file), { recursive: true });
+  writeFileSync(file, launcher({ node: `'${node}' ${nodeOptions}`, bundle, releases }));
+  chmodSync(file, 0o755);
 }
 
 function assigned(script: string, name: string): string {

@@ -87,6 +87,8 @@ export interface LocalContext {
   readonly slow?: SlowTimes | undefined;
   /** The memory by which the agent of each instance calculates. Absent: that of this machine. */
   readonly memoryMiB?: number | undefined;
+  /** Path of the Node that runs the agents. Absent: that of this process. */
+  readonly instanceNode?: string | undefined;
   /** Only in tests: checks requests, responses and metric lines against what AWS publishes. */
   readonly checks?: Checks;
   /** Only in tests: every list has a short or empty first page. */

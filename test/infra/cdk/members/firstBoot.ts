@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { newFolder } from '../../../folders.ts';
+import { installInstanceNode } from '../../../instanceNode.ts';
 
 /** Commands of the machine that runs the test. */
 const real = 'bash cat chmod echo grep install mkdir mv readlink rm seq sha256sum'.split(' ');
@@ -66,7 +67,7 @@ export function launchInstance(userData: string, assembly: string): BootedInstan
   write('etc/fstab', 'UUID=1 / xfs defaults 1 1\n');
   write('synced', '');
   write('var/lib/cloud/data/instance-id', 'i-0123456789abcdef0\n');
-  write('real-node', `#!/bin/bash\nexec '${process.execPath}' "$@"\n`, 0o755);
+  write('real-node', `#!/bin/bash\nexec '${installInstanceNode()}' "$@"\n`, 0o755);
   // Moves each folder of an instance below the root.
   write(
     'user-data',

@@ -1,5 +1,5 @@
 /** EC2 instances: descriptions, reboots, and what remains of terminated and lost ones. */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DescribeInstancesCommand, paginateDescribeInstances } from '@aws-sdk/client-ec2';
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals';
@@ -85,6 +85,14 @@ describe('a reboot', () => {
     const InstanceIds = ['i-0123456789abcdef0'];
     expect(await errorOf(small.ec2.rebootInstances({ InstanceIds }))).toBe('InvalidInstanceID.NotFound');
   });
+});
+
+test('an instance starts again after the Node of its first boot is gone', async () => {
+  await small.restart(() => {
+    const launcher = below(instance, 'usr/local/bin/etcd-agent');
+    writeFileSync(launcher, readFileSync(launcher, 'utf8').replace(process.execPath, '/gone/node'));
+  });
+  await eventually(() => starts() === 2);
 });
 
 describe('a terminated instance', () => {
