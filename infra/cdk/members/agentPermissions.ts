@@ -51,7 +51,7 @@ export function grantToAgents(role: Role, own: string, resources: Resources, loc
     askingForCertificates(resources),
     metrics(resources),
   );
-  for (const statement of grant.statements) role.addToPolicy(statement);
+  for (const statement of grant.statements) role.addToPrincipalPolicy(statement);
   acceptWildcards(role, grant.wildcards);
 }
 

@@ -71,7 +71,9 @@ export function capacityOf({ regions, members }: Settings, desired: number, leas
 /** Permissions of the agents for an adopted cluster. */
 function grantForAdoption(role: Role, { adopt, legacyNames }: Settings): void {
   if (adopt?.secretArn !== undefined)
-    role.addToPolicy(new PolicyStatement({ actions: ['secretsmanager:GetSecretValue'], resources: [adopt.secretArn] }));
+    role.addToPrincipalPolicy(
+      new PolicyStatement({ actions: ['secretsmanager:GetSecretValue'], resources: [adopt.secretArn] }),
+    );
   if (legacyNames === undefined) return;
   const { domain, hostedZoneId: resourceName } = legacyNames;
   const zone = Stack.of(role).formatArn({
@@ -83,5 +85,5 @@ function grantForAdoption(role: Role, { adopt, legacyNames }: Settings): void {
   });
   const names = Object.keys(oldNameTypes).map((label) => `${label}.${domain}`);
   for (const statement of statementsForNames(zone, names, Object.values(oldNameTypes), ['CREATE', 'UPSERT', 'DELETE']))
-    role.addToPolicy(statement);
+    role.addToPrincipalPolicy(statement);
 }

@@ -55,8 +55,9 @@ export function publishHostedZone(scope: Stack, cluster: string, { hostedZoneId 
 
 /** Lets agents change the cluster's records, and see when the name servers have a change. */
 export function grantRecords(role: Role, records: ClusterRecords): void {
-  for (const statement of recordStatements(records, ['CREATE', 'UPSERT', 'DELETE'])) role.addToPolicy(statement);
-  role.addToPolicy(readingChanges(Stack.of(role)));
+  for (const statement of recordStatements(records, ['CREATE', 'UPSERT', 'DELETE']))
+    role.addToPrincipalPolicy(statement);
+  role.addToPrincipalPolicy(readingChanges(Stack.of(role)));
   acceptWildcards(role, [anyChange]);
 }
 

@@ -80,6 +80,6 @@ function grantTargets(role: Role, targetGroupArn: string): void {
       'ec2:DescribeVpcs',
     ),
   );
-  for (const statement of statements) role.addToPolicy(statement);
+  for (const statement of statements) role.addToPrincipalPolicy(statement);
   acceptWildcards(role, wildcards);
 }

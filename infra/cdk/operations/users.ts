@@ -48,7 +48,7 @@ export function createUsers(
 
   function grantToAgents(role: Role): void {
     const resources = [secretArn('*', '-??????', Stack.of(role))];
-    role.addToPolicy(new PolicyStatement({ actions: [readSecret], resources }));
+    role.addToPrincipalPolicy(new PolicyStatement({ actions: [readSecret], resources }));
     const reason = 'The agents set the password of every gateway user, and each has a secret.';
     acceptWildcards(role, [{ resource: /^Resource::arn:.*:secret:etcd-[\w-]+\/users\/\*\/password-\?{6}$/, reason }]);
   }

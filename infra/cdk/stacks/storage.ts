@@ -79,7 +79,7 @@ function copiedTo(
     [`${to}/*`, 's3:ReplicateObject', 's3:ReplicateDelete', 's3:ReplicateTags'],
   ];
   for (const [resource, ...actions] of statements)
-    replicationRole.addToPolicy(new PolicyStatement({ actions, resources: [resource] }));
+    replicationRole.addToPrincipalPolicy(new PolicyStatement({ actions, resources: [resource] }));
   acceptWildcards(replicationRole, [{ resource: /:s3:::.+\/\*$/, reason: 'The archive has many objects.' }]);
   const destination = Bucket.fromBucketName(scope, 'ArchiveCopy', copy);
   const rule = (prefix: string, priority: number) => ({
