@@ -23,9 +23,9 @@ updates:
       security:
         applies-to: security-updates
         patterns: ["*"]
-    # Node's major has to be that of the instances and the functions.
+    # These change by hand: docs/internals/contributing.md#packages
     ignore:
-      - dependency-name: "node-*"
+      - dependency-name: "cdk-nag"
         update-types: ["version-update:semver-major"]
       - dependency-name: "@types/node"
         update-types: ["version-update:semver-major"]
