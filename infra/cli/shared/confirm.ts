@@ -19,7 +19,7 @@ export function requireTerminal(): void {
 export async function confirm(plan?: string): Promise<void> {
   requireTerminal();
   const terminal = createInterface({ input: process.stdin, output: process.stderr });
-  // Ctrl-C and Ctrl-D close the interface. Node 24 then rejects the question, and Node 20 leaves it open.
+  // Ctrl-C and Ctrl-D close the interface. That rejects the question only if standard error is a terminal.
   const closed = once(terminal, 'close').then(() => '');
   if (plan !== undefined) process.stderr.write(`${plan}\n`);
   const answer = await Promise.race([terminal.question('Continue? [y/N] ').catch(() => ''), closed]);
