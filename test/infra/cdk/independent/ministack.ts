@@ -22,6 +22,7 @@ const offline = { HTTPS_PROXY: 'http://127.0.0.1:9', NODE_USE_ENV_PROXY: '1' };
  * ministack no longer needs one of the first two.
  */
 const program = `
+from ministack.core import lambda_runtime
 from ministack.core.responses import get_region
 from ministack.services import ec2, route53
 from ministack.services.cloudformation import provisioners
@@ -44,6 +45,9 @@ def create_private(logical_id, properties, stack):
 hosted_zones['create'] = create_private
 
 provisioners.s3_bucket_name_conflict = lambda name: None
+
+# Without these, functions would call 127.0.0.1, and could reach other machines.
+lambda_runtime._HOST_PROCESS_ENV += ('AWS_ENDPOINT_URL', 'HTTPS_PROXY', 'NODE_USE_ENV_PROXY')
 
 sys.argv = ['ministack']
 from ministack.app import main
