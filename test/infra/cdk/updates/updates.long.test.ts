@@ -195,8 +195,10 @@ describe.each([
       refusal: null,
       after: expect.anything(),
     });
-    // Neither holds data. The dashboard's name was a reference to StackDefaults.
-    expect(listLosses(from, to).filter(({ logicalId }) => !/^(StackDefaults|Dashboard)/.test(logicalId))).toEqual([]);
+    // None holds data. The dashboard's name was a reference to StackDefaults. The statements of both policies have
+    // moved within their roles, and CloudFormation deletes the old policies only after it has updated the others.
+    const mayGo = /^(StackDefaults|Dashboard|SchedulesRoleDefaultPolicy|RecoveryTasksRoleOverflowPolicy)/;
+    expect(listLosses(from, to).filter(({ logicalId }) => !mayGo.test(logicalId))).toEqual([]);
   });
 
   test('refuses another stage, unless that keeps the rules', async () => {
