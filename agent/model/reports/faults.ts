@@ -144,7 +144,7 @@ const table = {
     runbook: 'restore-test-failed',
   },
   CopyIncomplete: {
-    meaning: 'The copy in another region lacks objects that the archive had an hour ago.',
+    meaning: 'The copy in another region lacks objects that the archive had an hour ago, or two clusters share it.',
     disposition: 'halt',
     runbook: 'copy-incomplete',
   },

@@ -27,6 +27,7 @@ import { handler as storeRelease } from '../../steps/storeRelease.ts';
 import { readDescription, readStateRelease } from '../archive/archive.ts';
 import { readLeastSize } from '../archive/backupSize.ts';
 import { avoidDamage, describeRejectedBackup } from '../archive/damage.ts';
+import { whyArchivesAreMixed } from '../archive/mixedArchives.ts';
 import { type ChosenState, findLastEntry } from '../choosing/chooseState.ts';
 import { judgeNewestState } from '../choosing/newestArchived.ts';
 import { readLoss } from '../choosing/readLoss.ts';
@@ -196,13 +197,25 @@ function findVolumeRefusal(size: DataSize): string | null {
   return limits && whyVolumeIsTooSmall(size, limits.dataVolumeGiB);
 }
 
+/** @throws as findTrustedState, and also if the bucket has the archives of several clusters */
+async function findSourceState(
+  to: string | null,
+  bucket: string | undefined,
+  damaged: readonly Damage[],
+): Promise<ChosenState | null> {
+  const mixed = bucket === undefined ? null : await whyArchivesAreMixed(bucket);
+  if (mixed === null) return findTrustedState(to, { bucket, damaged });
+  const remedy = 'Copy the right folder to a new bucket (docs/disaster-recovery.md#if-the-clone-does-not-start)';
+  throw new Fault('PreflightFailed', `${mixed}. ${remedy}`);
+}
+
 async function prepareFromArchive(
   { bucket, sourceRecord, to: given, acceptCorrupt, ignore, isAuthDefault }: CloneSource,
   damaged: readonly Damage[],
 ): Promise<PreparedSource> {
   const to = given ?? null;
   const source = `the bucket ${bucket ?? environment('BUCKET')} in the setting restoreFrom`;
-  const state = await findTrustedState(to, { bucket, damaged }).catch((error: Error) => {
+  const state = await findSourceState(to, bucket, damaged).catch((error: Error) => {
     if (error instanceof Fault) throw error;
     const help =
       classifyFailedCall(error) === 'denied'

@@ -7,6 +7,7 @@ import { type ListedObject, listObjects } from '../../aws/objects.ts';
 import { putRestoreTest, readRestoreTest } from '../../aws/record.ts';
 import type { Handler } from '../../operations.ts';
 import { readClusterToken, readDescription } from '../archive/archive.ts';
+import { whyArchivesAreMixed } from '../archive/mixedArchives.ts';
 import { openUsableArchive } from '../archive/usableArchive.ts';
 import { followLog, parseBackupKeys, parsePartKeys } from '../decide/archivedState.ts';
 import { shortenCause } from './requestBackup.ts';
@@ -20,11 +21,14 @@ const copiedWithinMs = 3_600_000;
  * @throws Fault `CopyIncomplete`
  */
 export const checkCopy: Handler<'checkCopy'> = async () => {
+  const copy = environment('COPY_BUCKET');
+  const mixed = await whyArchivesAreMixed(copy);
+  if (mixed !== null) throw new Fault('CopyIncomplete', `${mixed}. Give one of them another copyRegion`);
+
   const untilMs = Date.now() - copiedWithinMs;
   const isDue = ({ storedAtMs }: ListedObject): boolean => storedAtMs <= untilMs;
   const clusterToken = await readClusterToken();
   const listBackups = (bucket?: string) => listAll(`base/${clusterToken}/`, undefined, bucket);
-  const copy = environment('COPY_BUCKET');
   const [backups, copiedBackups] = await Promise.all([listBackups(), listBackups(copy)]);
   const backup = await findUsableBackup(backups.filter(isDue));
   const description = backup && (await readDescription(backup.key));

@@ -58,21 +58,23 @@ export const remove = (key: string) => store().delete(bucket, key);
 export const exists = (key: string) => store().get(bucket, key) !== null;
 
 const file = { bytes: 4, sha256: hash('sha256', packed), etcdVersion: latestPatch('3.5'), v2Api: false };
-type Place = { readonly archive?: string; readonly into?: string };
+type Place = { readonly archive?: string; readonly into?: string; readonly token?: string };
 
 /** Stores a backup that began a second before it was complete. It can contain two entries after `from`. */
-export async function backup(from: number, seconds: number, { into, ...more }: Place & Record<string, unknown> = {}) {
+export async function backup(from: number, seconds: number, options: Place & Record<string, unknown> = {}) {
+  const { into, token = 'etcd', ...more } = options;
   const place = { archive: more.archive ?? archive, from, upTo: from + 2, beganMs: ms(seconds - 1), atMs: ms(seconds) };
-  const data = await put(`base/etcd/${place.archive}/${from}.tar.gz`, packed, into);
+  const data = await put(`base/${token}/${place.archive}/${from}.tar.gz`, packed, into);
   const about = { ...file, key: data, clusterId: 'c', writes: 50, revision: from, lastRevision: from, ...more };
-  return { key: await put(archivedBackupKey('etcd', place), JSON.stringify(about), into), data };
+  return { key: await put(archivedBackupKey(token, place), JSON.stringify(about), into), data };
 }
 
 /**
  * Stores a part of the log, with marks at its fifth entry and five seconds later at its end.
  * @returns its key
  */
-export function part(first: number, last: number, seconds: number, { into, ...more }: Place & Partial<LogPart> = {}) {
+export function part(first: number, last: number, seconds: number, options: Place & Partial<LogPart> = {}) {
+  const { into, token = 'etcd', ...more } = options;
   const mark = (index: number, atMs: number) => ({ index, atMs, revision: index });
   const marks = [mark(first + 4, ms(seconds - 5)), mark(last, ms(seconds))];
   const about = {
@@ -83,7 +85,7 @@ export function part(first: number, last: number, seconds: number, { into, ...mo
     marks,
     entries: [],
   };
-  const key = logPartKey('etcd', { archive: more.archive ?? archive, first, last, term: 2, atMs: ms(seconds) });
+  const key = logPartKey(token, { archive: more.archive ?? archive, first, last, term: 2, atMs: ms(seconds) });
   return put(key, gzipSync(encodePart({ ...about, ...more })), into);
 }
 
