@@ -4,6 +4,7 @@
  */
 
 import { getRecordedCoverage } from '#model/data/coverage.ts';
+import { describeDifferingData, listDifferingMembers } from '#model/data/memberData.ts';
 import { compareWithNotes, describeLateArchive } from '#model/data/overdueWrites.ts';
 import type { ArchiveRecord } from '#model/formats/archive.ts';
 import {
@@ -40,7 +41,7 @@ const transferTimeoutMs = 3_600_000;
 
 /** @param flush archives the log of the stopped etcd, since clones and exports read only the archive */
 export function createDormancy(parts: Parts, flush: () => Promise<void>): Dormancy {
-  const { layout, record, supervisor, log } = parts;
+  const { identity, layout, record, supervisor, log } = parts;
   const marker = markersOnRoot(layout.state).storedData;
 
   async function writeRecord(): Promise<void> {
@@ -84,12 +85,17 @@ export function createDormancy(parts: Parts, flush: () => Promise<void>): Dorman
     async store(isLast, hasQuorum, notes = {}) {
       if (!marker.exists()) {
         const position = await readRaftPosition(parts);
+        const differs = listDifferingMembers(await record.readData()).includes(identity.instanceId);
+        if (differs && (await record.readBackup())?.last !== undefined) return 'differs';
         let refusal: 'wanted' | 'behind' | null = null;
         const stored = supervisor.swap('termination', async () => {
           // This member was partitioned before the others were lost.
           if (await isBehindArchive(parts)) refusal = 'behind';
           if (refusal !== null) throw new Error('the archive has newer writes');
-          const data = await upload(position, hasQuorum, notes);
+          const data = {
+            ...(await upload(position, hasQuorum, notes)),
+            ...(differs && { warnings: [describeDifferingData([identity.instanceId])] }),
+          };
           if (!(await isLast())) refusal = 'wanted';
           if (refusal !== null) throw new Error('members are wanted again');
           marker.write(data);

@@ -88,7 +88,9 @@ async function storeLastMember(
         action: 'wait',
         reason: 'the desired capacity is no longer 0: this member serves until others have joined',
       };
-    if (outcome === 'behind') return await leaveCopy(context);
+    const { instanceId } = identity;
+    if (outcome === 'behind') return await leaveCopy(context, `the archive has newer writes than ${instanceId}`);
+    if (outcome === 'differs') return await leaveCopy(context, `${instanceId} has other data than the majority had`);
     reports.set('dormancy', []);
     return { action: 'go', reason: 'the data of the cluster is stored for its next start' };
   } catch (error) {
@@ -101,9 +103,9 @@ async function storeLastMember(
 }
 
 /** The operator decides how the cluster continues. */
-async function leaveCopy({ identity, record, storeCopy }: AgentContext): Promise<StepOutcome> {
+async function leaveCopy({ identity, record, storeCopy }: AgentContext, cause: string): Promise<StepOutcome> {
   const key = await storeCopy();
-  const reason = `the archive has newer writes than ${identity.instanceId}. Its data is in ${key}. Start RecoverCluster`;
+  const reason = `${cause}. Its data is in ${key}. Start RecoverCluster`;
   await record
     .audit({ event: 'membership', what: `${identity.instanceId} was the last member, and left`, why: reason })
     .catch(logIfProgrammingError);

@@ -148,6 +148,16 @@ export interface DataReplacement {
 /** Comparisons that must agree before a member is replaced. */
 export const confirmations = 3;
 
+/** Returns the names of the members whose data certainly differs from that of the majority. */
+export function listDifferingMembers(data: DataRecord | null): readonly string[] {
+  return data?.findings.filter(({ times }) => times >= confirmations).map(({ name }) => name) ?? [];
+}
+
+/** Returns the warning for a cluster that starts with the data of such members, as the beginning of a message. */
+export function describeDifferingData(members: readonly string[]): string {
+  return `the data can have wrong values. Only the data of ${members.join(' and ')} has this state, and it was found to differ from that of the majority`;
+}
+
 /**
  * Returns the record after another comparison. A missing hash, or a comparison without a majority, changes no finding.
  */

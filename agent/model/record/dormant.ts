@@ -48,7 +48,7 @@ export interface StoredData {
   readonly clonedAt?: string;
   /** Key of the backup in the archive of which this is a copy. If etcd rejects it, an earlier one can replace it. */
   readonly base?: string;
-  /** Which newer backups were skipped, and whether this one is doubtful. */
+  /** Which newer backups were skipped, and whether this data is doubtful. */
   readonly warnings?: readonly string[];
   /** Keys of the archived log since a backup, in order. */
   readonly log?: readonly string[];

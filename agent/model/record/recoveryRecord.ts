@@ -31,7 +31,7 @@ export interface StoredMemberData extends BackupFile {
   readonly completeUntil?: string;
   /** Set if it was converted from a snapshot file, whose URL is then in `member`. */
   readonly snapshotChecksum?: string;
-  /** What the operator must know about that file. */
+  /** What the operator must know about that file, or about the data of an undo. */
   readonly warnings?: readonly string[];
 }
 

@@ -1,5 +1,6 @@
 /** The tasks that stop and replace the members of the old cluster. */
 
+import { listDifferingMembers } from '#model/data/memberData.ts';
 import { isDormant } from '#model/record/dormant.ts';
 import type { RecoveringRecord } from '#model/record/recoveryRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
@@ -19,7 +20,6 @@ import {
   describeRestorePoint,
   describeSilentInstances,
   listChangesSincePlan,
-  listDifferingMembers,
   listOldMembers,
 } from '../decide/recoveryPlan.ts';
 import type { RecoveryPlan } from '../tasks.ts';

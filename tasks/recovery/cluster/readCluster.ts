@@ -1,5 +1,6 @@
 /** Reads what a recovery needs to know about the instances and the record, whatever the request is. */
 
+import { listDifferingMembers } from '#model/data/memberData.ts';
 import type { LogEndRecord } from '#model/record/recoveryRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { createAuthReader } from '../../../agent/host/authParts.ts';
@@ -24,7 +25,7 @@ import { adviseToStop, lockProblems } from '../../lock/decide/lockRules.ts';
 import { readLockFacts } from '../../lock/lockHolder.ts';
 import type { RecordedAuth } from '../decide/authPlan.ts';
 import type { PhaseFacts } from '../decide/recoveryPhase.ts';
-import { listAdoptionObstacles, listDifferingMembers, type RecoveryFacts } from '../decide/recoveryPlan.ts';
+import { listAdoptionObstacles, type RecoveryFacts } from '../decide/recoveryPlan.ts';
 import { decideServing, type Serving } from '../decide/serving.ts';
 import { readCopies } from './copies.ts';
 import { findForeignMembers, findInstances } from './findInstances.ts';

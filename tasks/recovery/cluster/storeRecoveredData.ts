@@ -12,6 +12,7 @@ import type { Handler } from '../../operations.ts';
 import { avoidDamage, describeRejectedBackup } from '../archive/damage.ts';
 import { type ChosenState, findLastEntry, findState } from '../choosing/chooseState.ts';
 import { readCompleteness } from '../choosing/completeUntil.ts';
+import { judgeDifferingData } from '../choosing/differingData.ts';
 import { type NewestArchived, readNewestArchived, withoutRefused, withoutState } from '../choosing/newestArchived.ts';
 import { getEndOfState, readLoss } from '../choosing/readLoss.ts';
 import { getLastArchivedIndex } from '../decide/archivedState.ts';
@@ -203,11 +204,12 @@ async function chooseSource(
   function chooseCopy(archived: NewestArchived): Source | null {
     const copy = chooseBestCopy(null, copies, archived.state, { archive, differing, resumedAt });
     if (copy?.log == null) return null;
-    return {
-      chosen: { ...copy.log, writes: copy.writes },
-      archived,
-      prepare: async () => convertCopyToStoredData(copy),
+    const prepare = async () => {
+      const doubtful = differing.includes(copy.member) ? [copy.member] : [];
+      const warnings = await judgeDifferingData(doubtful, { ignore: record.ignore, damaged });
+      return { ...convertCopyToStoredData(copy), ...(warnings.length > 0 && { warnings }) };
     };
+    return { chosen: { ...copy.log, writes: copy.writes }, archived, prepare };
   }
 
   const withoutArchive = hasSoundCopy(record, copies) ? withoutRefused(record.refusedArchive) : null;

@@ -22,9 +22,12 @@ export class DoubtfulData extends Fault {
 
   constructor(problem: string, soundAt: string | undefined, ignore: readonly string[]) {
     const sound = soundAt ? `For the newest sound state, use "to": "${soundAt}"` : 'No earlier state is sound';
-    const remedy = `To use the archived data anyway, add "ignore": [${ignore.map((word) => `"${word}"`).join(', ')}]`;
-    super('PreflightFailed', `${problem}. ${sound}. ${remedy}`);
-    this.refusal = { problem: `the archive is not used (${problem})`, remedy };
+    const override = `add "ignore": [${ignore.map((word) => `"${word}"`).join(', ')}]`;
+    super('PreflightFailed', `${problem}. ${sound}. To use the doubtful data anyway, ${override}`);
+    this.refusal = {
+      problem: `the archive is not used (${problem})`,
+      remedy: `To use the archived data anyway, ${override}`,
+    };
   }
 }
 

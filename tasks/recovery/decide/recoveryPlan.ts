@@ -1,6 +1,5 @@
 /** Decides whether a cluster may be recovered, and from which data. Pure. */
 
-import { confirmations, type DataRecord } from '#model/data/memberData.ts';
 import type { ArchiveRecord } from '#model/formats/archive.ts';
 import { type AdoptionRecord, blocksJoining } from '#model/record/adoption.ts';
 import type { DormantRecord } from '#model/record/dormant.ts';
@@ -203,11 +202,6 @@ export function isOlderThanLastStart(
   { resumedAt }: { readonly resumedAt?: string | undefined },
 ): boolean {
   return resumedAt !== undefined && (state === null || state.atMs < Date.parse(resumedAt));
-}
-
-/** Returns the names of the members whose data certainly differs from that of the majority. */
-export function listDifferingMembers(data: DataRecord | null): readonly string[] {
-  return data?.findings.filter(({ times }) => times >= confirmations).map(({ name }) => name) ?? [];
 }
 
 type MemberLog = Pick<StoredMemberData, 'member' | 'log'>;

@@ -28,7 +28,7 @@ export function restorePoint(nowMs?: number) {
 }
 
 export const aboutDoubts =
-  '`["doubtful"]` accepts a [doubtful backup](archive.md#doubtful-data), and `["replay"]` a replay that differs.';
+  '`["doubtful"]` accepts [the data of a member that has differed](archive.md#doubtful-data), and `["replay"]` a replay that differs.';
 
 const members = 'a list of member names';
 

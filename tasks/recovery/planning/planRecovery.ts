@@ -27,6 +27,7 @@ import { chooseRecoveryNumber } from '../restoring/recoveredData.ts';
 import type { CheckedRecovery, RecoveryPlan } from '../tasks.ts';
 import { readCrashingPatch } from './crashingPatch.ts';
 import { checkPlannedState, planAlarms, planSpace } from './dataChecks.ts';
+import { judgeSurvivors, judgeUndo } from './differingMembers.ts';
 import {
   countWritesAfter,
   estimateLaterWrites,
@@ -82,6 +83,7 @@ async function buildPlan(
   ];
   if (refusals.length > 0)
     throw new Fault('PreflightFailed', `cluster ${cluster} was not changed: ${refusals.join('; ')}`);
+  const survivorWarnings = await judgeSurvivors(facts, clusterFacts, damaged);
 
   const { crashingPatch, patchWarnings } = await readCrashingPatch(clusterFacts, continued?.crashingPatch);
   // The releases are stored now, because the old members are terminated before a new one downloads its release.
@@ -103,6 +105,8 @@ async function buildPlan(
       ? [`the same input means a later time when it is started again. For this state, use "to": "${to}"`]
       : []),
     ...((from === null && archived?.warnings) || []),
+    ...survivorWarnings,
+    ...new Set(from?.flatMap((copy) => copy.warnings ?? [])),
     ...(tested.warnings ?? []),
     ...patchWarnings,
     ...(checkedState?.warnings ?? []),
@@ -176,8 +180,9 @@ interface ResolvedRecovery {
 async function resolveRecovery(typedRequest: CheckedRecovery, clusterFacts: ClusterFacts): Promise<ResolvedRecovery> {
   const snapshot = await importRequestedSnapshot(typedRequest, clusterFacts);
   const recovery = resolveRequest(typedRequest, clusterFacts, snapshot?.checksum);
+  if (snapshot === null) return { recovery: await judgeUndo(recovery, clusterFacts), snapshot };
   // A halted recovery has stored its own copy of the same file.
-  if (snapshot === null || recovery.continued !== null) return { recovery, snapshot: null };
+  if (recovery.continued !== null) return { recovery, snapshot: null };
   return { recovery: { ...recovery, from: [snapshot.data] }, snapshot };
 }
 

@@ -38,7 +38,7 @@ export async function testRequestedState(
   // A recovery that is continued has tested its data before it stopped the members.
   if (continued !== null)
     return { until: continued.until ?? null, ...(request.ignore?.includes('test') && { whyUntested: testIgnored }) };
-  if (snapshot !== null) return { until: null, contents: snapshot.contents, warnings: snapshot.data.warnings ?? [] };
+  if (snapshot !== null) return { until: null, contents: snapshot.contents };
   const hasMembers = reports.some(holdsData);
   if (request.to !== null && state !== null) return testEarlierState({ ...request, to: request.to }, state, hasMembers);
   const contents = from !== null && hasMembers ? await testInOrder(listCopyTests(from), rulesOfUndo) : null;

@@ -8,7 +8,7 @@ import { beginInvocation } from '../../../tasks/recovery/restoring/functionTime.
 import type { RecoveryPlan } from '../../../tasks/recovery/tasks.ts';
 import { stubVariable } from '../../environment.ts';
 import { onTestFinished } from '../../jest/lifecycle.ts';
-import { at, execution, fault, held, item, lock, member, ms, now, one, record } from '../localCluster.ts';
+import { at, execution, fault, held, item, lock, member, ms, now, one, record, two } from '../localCluster.ts';
 import { fakeEtcd, restorableArchive } from './fakeEtcd.ts';
 import {
   archive,
@@ -139,6 +139,45 @@ test.each(doubts)('"$kind" data is also refused if only the choice after the pla
   await storeCopies([copyOf(one, 50)]);
   await record({ lock, recovering: { ...recovering, members: [one], notLoaded: [one], acceptsLoss: true } });
   await expect(run('storeRecoveredData')).rejects.toMatchObject(fault('PreflightFailed', doubt.reason));
+  expect(await item('dormant')).toBeUndefined();
+});
+
+/** The only survivor has all writes, but was found to differ. The bucket has no backup. */
+async function keepDifferingMember(): Promise<void> {
+  fakeEtcd();
+  member(one);
+  await record({
+    [`log#${one}`]: { lastTerm: 2, lastIndex: 50, voters: [], readAt: now },
+    data: { findings: [{ name: one, times: 3 }] },
+  });
+}
+
+const ofDiffering = new RegExp(`wrong values.*${one}`);
+
+test.each([{}, { dryRun: true }, { confirm: 'etcd' }])(
+  'the plan for %j refuses the data of a member that differs, before that member is stopped',
+  async (request) => {
+    await keepDifferingMember();
+    await expect(plan(request)).rejects.toMatchObject(fault('PreflightFailed', '"ignore": ["doubtful"]'));
+  },
+);
+
+test('with "doubtful" in "ignore", the plan and the new cluster warn of the member that differs', async () => {
+  await keepDifferingMember();
+  const planned = await plan({ ignore: ['doubtful'] });
+  expect(planned.warnings).toContainEqual(expect.stringMatching(ofDiffering));
+  await record({ lock });
+  await run('beginRecovery', { ...held, plan: planned });
+  await storeCopies([copyOf(one, 50)]);
+  expect(await run('storeRecoveredData')).toMatchObject({ source: one });
+  expect(await readStartWarnings()).toContainEqual(expect.stringMatching(ofDiffering));
+});
+
+test('the data of a member that differs is also refused if only the choice after the plan needs it', async () => {
+  await storeCopies([copyOf(one, 50), copyOf(two, 50)]);
+  const members = { members: [one, two], differing: [one], notLoaded: [two] };
+  await record({ lock, recovering: { ...recovering, ...members, acceptsLoss: true } });
+  await expect(run('storeRecoveredData')).rejects.toThrow(ofDiffering);
   expect(await item('dormant')).toBeUndefined();
 });
 

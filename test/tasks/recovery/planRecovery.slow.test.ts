@@ -305,17 +305,29 @@ test('the newest state of members with the alarm CORRUPT needs an acceptance, wh
   expect(await plan()).toMatchObject({ alarms: ['CORRUPT'], acceptCorrupt: true });
 });
 
-test.each<[string, object, string[]]>([
-  ['omits data that differed or was not loaded', { differing: [one], notLoaded: [two] }, [three]],
-  ['uses data that differed if there is no other', { differing: [one, two, three] }, [one, two, three]],
-])('an undo %s', async (_what, more, names) => {
+/** Returns a function that describes the copy of one of the three members that the last recovery has replaced. */
+async function replaceThree(more: object) {
   member('i-00000004', { answersReads: true, etcd: { pid: 7, version: '3.4.99' } });
   const copy = await restorableCopies([one, two, three]);
   // An undo needs neither the release of the members nor that of the archive.
   await part(21, 30, 20, { etcdVersion: '3.6.99' });
   await record({ recovering: { ...ended, ...more }, archive: archived });
-  const from = names.map(copy);
-  expect(await plan(undo)).toMatchObject({ from, laterWrites: 293, newestUntil: at(17), number: 4 });
+  return copy;
+}
+
+const undone = { laterWrites: 293, newestUntil: at(17), number: 4 };
+
+test('an undo omits data that differed or was not loaded', async () => {
+  const copy = await replaceThree({ differing: [one], notLoaded: [two] });
+  expect(await plan(undo)).toMatchObject({ from: [copy(three)], ...undone });
+});
+
+test('an undo uses data that differed only with "doubtful" in "ignore", and keeps the warning with it', async () => {
+  const copy = await replaceThree({ differing: [one, two, three] });
+  await expect(plan(undo)).rejects.toMatchObject(fault('PreflightFailed', '"ignore": ["doubtful"]'));
+  const warnings = [expect.stringContaining('wrong values')];
+  const from = [one, two, three].map((name) => ({ ...copy(name), warnings }));
+  expect(await plan({ ...undo, ignore: ['doubtful'] })).toMatchObject({ from, warnings, ...undone });
 });
 
 test.each<[string, object, string]>([

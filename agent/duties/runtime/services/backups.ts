@@ -33,12 +33,13 @@ export interface Dormancy {
    * Stops etcd, stores its data, and writes the record. Resumes after a failure.
    * @param isLast whether this is still the last member; called before the record is written
    * @param hasQuorum whether this member has all writes that clients have seen
-   * @returns `wanted` if it is not, and `behind` if the archive has newer writes: etcd runs again
+   * @returns `wanted` if it is not, `behind` if the archive has newer writes, and `differs` if the archive must replace
+   * data that differs from the majority's. etcd runs again then
    * @throws Error with the reason why the data is not stored; etcd runs again unless `isStored`
    */
   store(
     isLast: () => Promise<boolean>,
     hasQuorum: boolean,
     notes?: StoreNotes,
-  ): Promise<'stored' | 'wanted' | 'behind'>;
+  ): Promise<'stored' | 'wanted' | 'behind' | 'differs'>;
 }

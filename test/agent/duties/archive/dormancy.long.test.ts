@@ -60,6 +60,7 @@ function world() {
   const record = {
     readDormant: async () => dormant,
     readBackup: async () => backup,
+    readData: async () => null,
     readRecovering: async () => null,
     readLock: async () => null,
     readArchive: async () => archive,

@@ -48,6 +48,7 @@ function member({ record, damaged, ...more }: Partly<AgentContext> & { readonly 
       record: {
         readArchive: inOrder(null),
         readBackup: inOrder(null),
+        readData: inOrder(null),
         readDormant: inOrder(null),
         readBootstrap: inOrder({ clusterToken: 'token' }),
         replaceDormant,
@@ -188,6 +189,27 @@ test.each<[string, string, object | null, object | undefined, boolean?]>([
   });
   expect(await store(isLast, false)).toBe(outcome);
   expect(done[1]).toBe(outcome === 'behind' ? 'start etcd' : `upload ${key}`);
+});
+
+const findingOf = (name: string, times = 3) => inOrder({ findings: [{ name, times }] });
+
+test.each([
+  ['differs', 'its data differs', findingOf('i-1')],
+  ['stored', 'only one comparison has found that', findingOf('i-1', 1)],
+  ['stored', 'the data of another member differs', findingOf('i-2')],
+])('beside a backup, the outcome is "%s" if %s', async (outcome, _, readData) => {
+  const { store, replaceDormant } = member({
+    record: { readArchive: inOrder(archive(4, 7)), readBackup: inOrder({ last: { archive: 'a' } }), readData },
+  });
+  expect(await store(isLast, false)).toBe(outcome);
+  expect(replaceDormant).toHaveBeenCalledTimes(Number(outcome === 'stored'));
+});
+
+test('without a backup, data that differs is stored, and the next start warns of it', async () => {
+  const { store, replaceDormant } = member({ record: { readData: findingOf('i-1') } });
+  await store(isLast, false);
+  const [, dormant] = replaceDormant.mock.calls[0] as unknown as [null, DormantRecord];
+  expect(describeShortfalls(dormant)).toEqual([expect.stringContaining('wrong values')]);
 });
 
 test.each([

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
-import type { DataRecord } from '#model/data/memberData.ts';
+import { type DataRecord, listDifferingMembers } from '#model/data/memberData.ts';
 import { type ArchiveRecord, archivedBackupKey, logPartKey } from '#model/formats/archive.ts';
 import type { DormantRecord, StoredData } from '#model/record/dormant.ts';
 import type { LockRecord } from '#model/record/record.ts';
@@ -19,7 +19,6 @@ import {
   chooseBestCopy,
   isOlderThanLastStart,
   listChangesSincePlan,
-  listDifferingMembers,
   listOldMembers,
   listRecoveryRefusals,
   type RecoveryFacts,

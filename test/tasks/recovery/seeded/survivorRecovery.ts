@@ -1,4 +1,4 @@
-/** Recovers the newest state beside surviving members, as an operator does who confirms each loss that is named. */
+/** Recovers the newest state beside surviving members, as an operator does who accepts each loss and doubt that is named. */
 
 import { hash } from 'node:crypto';
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -49,6 +49,8 @@ export interface Survivor extends KeptMember {
 export interface Recovered {
   /** The refusals and halts before the confirmation. */
   readonly stops: readonly string[];
+  /** Whether the operator had to accept doubtful data. */
+  readonly isDoubtful: boolean;
   /** The first one that was accepted. */
   readonly plan: RecoveryPlan;
   readonly report: RecoveryReport;
@@ -100,8 +102,9 @@ export async function recoverBeside(given: readonly Survivor[], version: string)
   await record({ data: { findings: differing.map(({ name }) => ({ name, times: confirmations })) } });
   const plans: RecoveryPlan[] = [];
 
-  async function execute(confirm: string | null) {
-    const request = { action: 'recover', to: null, confirm, stopped: [], dryRun: false } as const;
+  async function execute(confirm: string | null, isDoubtful: boolean) {
+    const accepted = { confirm, ...(isDoubtful && { ignore: ['doubtful'] as const }) };
+    const request = { action: 'recover', to: null, stopped: [], dryRun: false, ...accepted } as const;
     const planned = await plan({ execution, request });
     plans.push(planned);
     await record({ lock });
@@ -115,12 +118,17 @@ export async function recoverBeside(given: readonly Survivor[], version: string)
     }
   }
 
-  try {
-    return { stops: [], ...(await execute(null)) };
-  } catch (error) {
-    const { message } = error as Error;
-    if (!message.includes('"confirm"')) throw error;
-    if (plans.length > 0) await record({ lock: { ...lock, holder: execution.replace('second', 'first') } });
-    return { stops: [message], ...(await execute('etcd')) };
+  const stops: string[] = [];
+  let isDoubtful = false;
+  for (;;) {
+    try {
+      return { stops, isDoubtful, ...(await execute(stops.length > 0 ? 'etcd' : null, isDoubtful)) };
+    } catch (error) {
+      const { message } = error as Error;
+      if (stops.length === 0 && message.includes('"confirm"')) stops.push(message);
+      else if (!isDoubtful && message.includes('"ignore": ["doubtful"]')) isDoubtful = true;
+      else throw error;
+      if (plans.length > 0) await record({ lock: { ...lock, holder: execution.replace('second', 'first') } });
+    }
   }
 }

@@ -109,6 +109,13 @@ function judgeRecovery(history: SurvivorHistory, trial: Trial, recovered: Recove
   const { stops, report, restored } = recovered;
   const state = history.seen.findLast(({ keys }) => isDeepStrictEqual(keys, restored.keys));
   if (state === undefined) return `no client has seen ${restored.keys}`;
+  const differs = trial.survivors.some(
+    ({ name, condition }) => name === report.source && condition === 'found to differ',
+  );
+  if (differs && !(recovered.isDoubtful && restored.warnings.join().includes('wrong values')))
+    return `the data of ${report.source} differs, and is used silently`;
+  if (recovered.isDoubtful && !differs)
+    return `the operator had to accept doubtful data, but it is of ${report.source}`;
   const lost = Math.max(history.archivedRevision, ...trial.survivors.map(({ revision }) => revision)) - state.revision;
   const isUnknown = report.loss?.includes('unknown') === true;
   if (lost === 0) {
@@ -117,7 +124,9 @@ function judgeRecovery(history: SurvivorHistory, trial: Trial, recovered: Recove
     const hasUncountedEntries = trial.survivors.some(
       ({ name, condition }) => condition !== 'sound' && report.loss?.includes(name),
     );
-    const isNeedless = stops.length > 0 && !(isOpen && (trial.damage !== null || hasUncountedEntries));
+    // The stop was for the data of the other member, which lacks writes. Its damage has shown only afterwards.
+    const wasForOther = differs && trial.survivors.length > 1 && stops.join().includes(`${report.source} differs`);
+    const isNeedless = stops.length > 0 && !wasForOther && !(isOpen && (trial.damage !== null || hasUncountedEntries));
     return isNeedless || report.laterWrites > 0 ? `nothing is lost, but: ${stops} ${report.loss}` : null;
   }
   if (stops.length === 0 || report.loss === undefined) return `${lost} writes are lost silently: ${report.loss}`;
