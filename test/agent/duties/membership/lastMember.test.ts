@@ -84,10 +84,10 @@ describe('the last member', () => {
     expect(dormancy.store).toHaveBeenLastCalledWith(expect.anything(), true, {});
   });
 
-  test('that is behind the archive goes only with a copy in the bucket, even if the audit fails', async () => {
+  test.each(['behind', 'differs'] as const)('with "%s" goes only with a copy, even if the audit fails', async (why) => {
     const audit = jest.fn(inOrder<never>(new Error('throttled')));
     const storeCopy = inOrder(new Error('access denied'), 'copies/i-2');
-    const context = parts({ dormancy: { store: inOrder<'behind'>('behind') }, record: { audit }, storeCopy });
+    const context = parts({ dormancy: { store: inOrder(why) }, record: { audit }, storeCopy });
     expect((await storeLastMember(context)).action).toBe('wait');
     expect(await storeLastMember(context)).toEqual({
       action: 'go',
