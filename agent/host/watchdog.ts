@@ -8,11 +8,16 @@ import { describeError } from './errors.ts';
 import type { Log } from './log.ts';
 
 /** Counted singly, so that a step of the clock or a pause of the whole machine costs only one of them. */
-const missedBeats = 6;
+const timeoutsInARow = 6;
+/**
+ * Bash discards a line that it reads after its timeout. With one beat for each timeout, every beat would arrive at that
+ * moment, and a busy machine would lose enough of them to kill an agent that works.
+ */
+const beatsPerTimeout = 3;
 
 /** Reads a line for each beat, and ends with its input. Bash's `read` returns more than 128 after its timeout. */
 const script = `
-for ((missed = 0; missed < ${missedBeats}; )); do
+for ((missed = 0; missed < ${timeoutsInARow}; )); do
   if read -r -t "$1"; then missed=0; elif (($? > 128)); then missed=$((missed + 1)); else exit; fi
 done
 kill -9 "$2"
@@ -25,11 +30,11 @@ printf '{"time":"%(%FT%T)T.000Z","level":"error","event":"agent hung and is rest
  */
 export function startWatchdog(seconds: number, logFile: string, log: Log): void {
   if (seconds === 0) return;
-  const beatSeconds = seconds / missedBeats;
+  const timeoutSeconds = seconds / timeoutsInARow;
   let watchdog: ChildProcess | null = null;
 
   function start(): ChildProcess {
-    const args = ['-c', script, 'etcd-agent-watchdog', beatSeconds.toFixed(3), String(process.pid), logFile];
+    const args = ['-c', script, 'etcd-agent-watchdog', timeoutSeconds.toFixed(3), String(process.pid), logFile];
     const env = { PATH: '/usr/bin:/bin', TZ: 'UTC' };
     // Bash reads ~/.bashrc if its input is a socket, as Node's pipes are.
     const child = spawn('bash', ['--norc', ...args], { stdio: ['pipe', 'inherit', 'inherit'], env });
@@ -53,5 +58,5 @@ export function startWatchdog(seconds: number, logFile: string, log: Log): void 
   }
 
   beat();
-  setInterval(beat, beatSeconds * 1_000).unref();
+  setInterval(beat, (timeoutSeconds * 1_000) / beatsPerTimeout).unref();
 }

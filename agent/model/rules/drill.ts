@@ -5,7 +5,7 @@ export type Failure = (typeof failures)[number];
 
 /**
  * A shorter freeze could end before an election. The watchdog kills an agent 120 s after its last beat, which can be
- * 20 s before the freeze.
+ * 7 s before the freeze.
  */
 export const freezeSeconds = { least: 10, usual: 60, most: 90 } as const;
 

@@ -49,3 +49,16 @@ test('one watchdog lasts as long as an agent works, is replaced if it dies, and 
   await waitUntil(() => readStartTime(Number(second)) === null, patiently);
   expect(existsSync(log)).toBe(false);
 });
+
+test('an agent that works survives a watchdog that gets the CPU only after each of its timeouts', async () => {
+  const { agent, children } = await watched(3);
+  const watchdog = Number(children()[0]);
+  onTestFinished(() => void (readStartTime(watchdog) !== null && process.kill(watchdog, 'SIGCONT')));
+  for (let left = 10; left > 0 && agent.signalCode === null; left--) {
+    process.kill(watchdog, 'SIGSTOP');
+    await sleep(500);
+    process.kill(watchdog, 'SIGCONT');
+    await sleep(10);
+  }
+  expect(agent.signalCode).toBeNull();
+});
