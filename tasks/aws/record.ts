@@ -192,6 +192,12 @@ export async function isDeleted(): Promise<boolean> {
   return deletion?.returnedAt === undefined && deletion?.dormantToken === (dormant?.token ?? 0);
 }
 
+/** Returns whether the stack of this cluster was deleted, and no bootstrap has found all members healthy since. */
+export async function isReturning(): Promise<boolean> {
+  const deletion = await read('deletion');
+  return deletion !== null && deletion.returnedAt === undefined;
+}
+
 /** Describes the copy of an old member's data. */
 export async function putCopy(member: string, copy: Fields<CopyRecord>): Promise<void> {
   await put(`copy#${member}`, copy);

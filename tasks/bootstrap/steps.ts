@@ -11,7 +11,7 @@ import { readGroups } from '../aws/group.ts';
 import { privateAddresses } from '../aws/instances.ts';
 import {
   audit,
-  isDeleted,
+  isReturning,
   protectTable,
   putDeletion,
   readAdoption,
@@ -185,7 +185,7 @@ export const markCreated: Handler<'markCreated'> = async ({ execution, membershi
   }
   // Not earlier: if CloudFormation rolls back the creation, it must be able to delete the table.
   await protectTable();
-  if (await isDeleted()) await putDeletion({ dormantToken: (await readDormant())?.token ?? 0, returnedAt: at });
+  if (await isReturning()) await putDeletion({ dormantToken: (await readDormant())?.token ?? 0, returnedAt: at });
   if (marked) {
     const what = `cluster ${membership.clusterId} created with etcd ${membership.etcdVersion}`;
     await audit(

@@ -12,6 +12,7 @@ import { bucketKeys } from '../../../agent/protocol.ts';
 import { environment, recoveryLimits } from '../../aws/environment.ts';
 import {
   isDeleted,
+  isReturning,
   type RecordPlace,
   readArchive,
   readBootstrap,
@@ -98,9 +99,9 @@ export const handler: Handler<'restoreClone'> = async ({ execution }) => {
   }
   // Members that this cluster did not start still serve, and the new instances join them.
   const hasForeignMembers = membershipTurn?.outside !== undefined;
-  if (bootstrap !== null && (!wasDeleted || hasForeignMembers))
-    return { etcdVersion: bootstrap.etcdVersion, isRestored: false };
-  return store([]);
+  if (bootstrap === null || (wasDeleted && !hasForeignMembers)) return store([]);
+  // An agent can have started with the stored data before this task, and the other members then still have to join.
+  return { etcdVersion: bootstrap.etcdVersion, isRestored: !hasForeignMembers && (await isReturning()) };
 };
 
 /** @throws DamagedObject if it finds another one */

@@ -232,10 +232,18 @@ function clone(source: object) {
 }
 const [other, into] = [{ bucket: 'other' }, { into: 'other' }];
 const deleted = { bootstrap: { clusterToken: 'etcd', etcdVersion: '3.4.0' }, deletion: { dormantToken: 0 } };
+const resumed = { token: 2, data: storedData(), resumedAt: at(0) };
 
 test.each<[string, Record<string, object>, string, boolean]>([
   ['the cluster exists', { bootstrap: deleted.bootstrap }, '3.4.0', false],
   ['foreign members have continued it', { ...deleted, membership: { outside: {} } }, '3.4.0', false],
+  ['its agents have already resumed it', { ...deleted, dormant: resumed }, '3.4.0', true],
+  [
+    'it has returned',
+    { ...deleted, deletion: { dormantToken: 2, returnedAt: at(0) }, dormant: resumed },
+    '3.4.0',
+    false,
+  ],
   ['it has stored data', { ...deleted, dormant: { token: 1, data: storedData() } }, latestPatch('3.5'), true],
 ])('restoreFrom changes nothing if %s', async (_what, items, etcdVersion, isRestored) => {
   await record(items);
