@@ -114,16 +114,23 @@ export interface DataFinding {
   readonly times: number;
 }
 
+/** Members that hold different data while no majority agrees. */
+interface DataSplit {
+  /** Revision at which the difference was first found. */
+  readonly revision: number;
+  /** Member ids. */
+  readonly between: readonly string[];
+  /** For a recovery, which has no member list. Agents of 1.4 record none. */
+  readonly names?: readonly string[];
+}
+
 /** Recorded by the leader's agent after each comparison. */
 export interface RecordedData {
   readonly findings: readonly DataFinding[];
   /** Ids of the voters at the last agreement of all; before the first one, those of the first comparison. */
   readonly agreedVoters: readonly string[];
-  /**
-   * Members that hold different data while no majority agrees, by id, and the revision at which that was first found.
-   * Absent: none.
-   */
-  readonly split?: { readonly revision: number; readonly between: readonly string[] };
+  /** Absent: none. */
+  readonly split?: DataSplit;
 }
 
 /** Item `data`: members whose data differs from the majority. Written by the leader's agent on changes. */
@@ -148,14 +155,15 @@ export interface DataReplacement {
 /** Comparisons that must agree before a member is replaced. */
 export const confirmations = 3;
 
-/** Returns the names of the members whose data certainly differs from that of the majority. */
+/** Returns the names of the members whose data certainly differs from that of the majority, and of all in a split. */
 export function listDifferingMembers(data: DataRecord | null): readonly string[] {
-  return data?.findings.filter(({ times }) => times >= confirmations).map(({ name }) => name) ?? [];
+  const confirmed = data?.findings.filter(({ times }) => times >= confirmations) ?? [];
+  return [...confirmed.map(({ name }) => name), ...(data?.split?.names ?? [])];
 }
 
 /** Returns the warning for a cluster that starts with the data of such members, as the beginning of a message. */
 export function describeDifferingData(members: readonly string[]): string {
-  return `the data can have wrong values. Only the data of ${members.join(' and ')} has this state, and it was found to differ from that of the majority`;
+  return `the data can have wrong values. Only the data of ${members.join(' and ')} has this state, and it was found to differ from that of other members`;
 }
 
 /**
@@ -180,7 +188,8 @@ export function updateRecordedData(
   // A member that returned no hash may still hold other data.
   if (found === undefined || between.length < 2 || between.every((id) => agreeing.includes(id)))
     return { findings, agreedVoters };
-  return { findings, agreedVoters, split: { revision: before.split?.revision ?? found.revision, between } };
+  const names = members.filter(({ id }) => between.includes(id)).map(({ name }) => name);
+  return { findings, agreedVoters, split: { revision: before.split?.revision ?? found.revision, between, names } };
 }
 
 function updateFindings(

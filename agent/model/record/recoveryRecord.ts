@@ -114,7 +114,7 @@ export interface RecoveringRecord {
   /** ISO 8601: when the old cluster had started from stored data. */
   readonly resumedAt?: string | undefined;
   readonly startedWith?: StoredData | undefined;
-  /** Names of old members whose data differed from that of the majority. It is used only if there is no other. */
+  /** Names of old members whose data differed (listDifferingMembers). It is used only if there is no other. */
   readonly differing: readonly string[];
   /** Objects of the archive that the plan has found damaged. */
   readonly damaged?: readonly Damage[] | undefined;

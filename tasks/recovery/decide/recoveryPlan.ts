@@ -47,7 +47,7 @@ export interface RecoveryFacts extends AcceptedLoss {
   readonly newestAt: string | null;
   /** Number of archived writes after the restored state, which are left out; null: none. */
   readonly laterWrites: number | null;
-  /** Instances whose data differs from that of the majority. */
+  /** Instances whose data differs (listDifferingMembers). */
   readonly differing: readonly string[];
   /** The rate of clients' writes in the last archived seconds; null: unknown. */
   readonly writesPerSecond: number | null;
@@ -216,8 +216,7 @@ interface KnownData {
  * Returns the copy from which the cluster continues; null: the archive. Logs are compared as raft does in an election.
  * @param state of the archive; null: it is empty
  * @param known.archive the item `archive` of the record
- * @param known.differing names of members whose data differs from that of the majority: chosen only if there is no
- * other data
+ * @param known.differing names of members whose data differs: chosen only if there is no other data
  * @param known.resumedAt ISO 8601: when the cluster last started from stored data. Its log can have begun again at the
  * first entry
  */

@@ -1,5 +1,7 @@
 /** Each way in which data leaves the archive refuses a doubtful backup, and a replay that differs. */
+
 import { expect, jest, test } from '@jest/globals';
+import { updateRecordedData } from '#model/data/memberData.ts';
 import { formatBackupDataKey } from '#model/formats/archive.ts';
 import { formatDoubtKey } from '#model/formats/doubts.ts';
 import { describeShortfalls } from '#model/rules/restoredCluster.ts';
@@ -143,12 +145,12 @@ test.each(doubts)('"$kind" data is also refused if only the choice after the pla
 });
 
 /** The only survivor has all writes, but was found to differ. The bucket has no backup. */
-async function keepDifferingMember(): Promise<void> {
+async function keepDifferingMember(data: object = { findings: [{ name: one, times: 3 }] }): Promise<void> {
   fakeEtcd();
   member(one);
   await record({
     [`log#${one}`]: { lastTerm: 2, lastIndex: 50, voters: [], readAt: now },
-    data: { findings: [{ name: one, times: 3 }] },
+    data,
   });
 }
 
@@ -162,8 +164,23 @@ test.each([{}, { dryRun: true }, { confirm: 'etcd' }])(
   },
 );
 
-test('with "doubtful" in "ignore", the plan and the new cluster warn of the member that differs', async () => {
-  await keepDifferingMember();
+/** The item `data` after two members have disagreed while the third was down. */
+const withoutMajority = updateRecordedData(
+  { findings: [], agreedVoters: [] },
+  { verdict: 'split', revision: 50, between: ['a', 'b'] },
+  Object.entries({ a: one, b: two, c: 'i-down' }).map(([id, name]) => ({ id, name, isLearner: false })),
+);
+
+test('the plan refuses the data of a member with which no majority has agreed', async () => {
+  await keepDifferingMember(withoutMajority);
+  await expect(plan({})).rejects.toMatchObject(fault('PreflightFailed', '"ignore": ["doubtful"]'));
+});
+
+test.each([
+  ['differs from the majority', undefined],
+  ['has disagreed with the only other one', withoutMajority],
+])('with "doubtful" in "ignore", the plan and the new cluster warn of a member that %s', async (_, data) => {
+  await keepDifferingMember(data);
   const planned = await plan({ ignore: ['doubtful'] });
   expect(planned.warnings).toContainEqual(expect.stringMatching(ofDiffering));
   await record({ lock });

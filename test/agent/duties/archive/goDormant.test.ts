@@ -197,6 +197,7 @@ test.each([
   ['differs', 'its data differs', findingOf('i-1')],
   ['stored', 'only one comparison has found that', findingOf('i-1', 1)],
   ['stored', 'the data of another member differs', findingOf('i-2')],
+  ['differs', 'no majority has agreed with it', inOrder({ findings: [], split: { names: ['i-1', 'i-2'] } })],
 ])('beside a backup, the outcome is "%s" if %s', async (outcome, _, readData) => {
   const { store, replaceDormant } = member({
     record: { readArchive: inOrder(archive(4, 7)), readBackup: inOrder({ last: { archive: 'a' } }), readData },

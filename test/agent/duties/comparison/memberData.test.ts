@@ -183,7 +183,7 @@ describe('the agent of the leader', () => {
     await until(200_000);
     expect(texts()).toEqual([expect.stringContaining('i-a and i-c hold different data at revision 50')]);
     expect([world.findings, watch.state]).toEqual([[], { odd: [], split: ['i-a', 'i-c'] }]);
-    expect([world.split, world.writes]).toEqual([{ revision: 50, between: ['a', 'c'] }, 1]);
+    expect([world.split, world.writes]).toEqual([{ revision: 50, between: ['a', 'c'], names: ['i-a', 'i-c'] }, 1]);
   });
 
   test('reports after an hour that no comparison was possible', async () => {

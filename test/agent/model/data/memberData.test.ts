@@ -125,7 +125,7 @@ describe('findings', () => {
     expect(first).toEqual({
       findings: [],
       agreedVoters: ['a', 'b', 'c'],
-      split: { revision: 60, between: ['a', 'b'] },
+      split: { revision: 60, between: ['a', 'b'], names: ['i-a', 'i-b'] },
     });
     const next = (verdict: DataVerdict, members = listed) => updateRecordedData(first, verdict, members).split;
     expect(next(split('ab', 65))).toEqual(first.split);
