@@ -1,25 +1,23 @@
 /** The Node of Amazon Linux 2023. Agents run on it, while everything else needs a later one. */
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { existsSync, mkdirSync, mkdtempSync, renameSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
 import { preferredNode } from '#model/versions/platforms.ts';
 import { userCache } from '../infra/package/packaged.ts';
+import { createFromCondaForge, findConda } from './condaForge.ts';
 
-/**
- * Returns the path of that Node, which npm downloads once. It is no dependency of the project, because its `node`
- * would be the first on the PATH of every script.
- */
-export function installInstanceNode(): string {
-  const name = `node-linux-${process.arch}`;
-  const node = join(userCache(), `node-${preferredNode}`, 'node');
-  if (existsSync(node)) return node;
-  mkdirSync(dirname(node), { recursive: true });
-  const work = mkdtempSync(`${node}.`);
-  try {
-    execFileSync('npm', ['install', '--prefix', work, '--ignore-scripts', `${name}@${preferredNode}`], { cwd: work });
-    renameSync(join(work, 'node_modules', name, 'bin/node'), node);
-    return node;
-  } finally {
-    rmSync(work, { recursive: true, force: true });
-  }
+/** Returns the folder with that Node and its shared libraries, which conda-forge has built. */
+export function installInstanceNodeFolder(): string {
+  const folder = join(userCache(), `nodejs-${preferredNode}`);
+  if (existsSync(folder)) return folder;
+  const conda = findConda(`Node ${preferredNode}`);
+  mkdirSync(userCache(), { recursive: true });
+  // An environment cannot be moved, and several workers can get here at once. So each makes its own, and links it.
+  const own = mkdtempSync(`${folder}.`);
+  execFileSync(conda, [...createFromCondaForge(join(own, 'environment')), `nodejs=${preferredNode}`]);
+  symlinkSync(join(own, 'environment'), join(own, 'link'));
+  renameSync(join(own, 'link'), folder);
+  return folder;
 }
+
+export const installInstanceNode = (): string => join(installInstanceNodeFolder(), 'bin/node');

@@ -7,8 +7,8 @@ import { Agent, request } from 'node:https';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { within } from '../cluster/support/cluster.ts';
+import { installFromCondaForge } from '../condaForge.ts';
 import type { ClientHost } from './clientHost.ts';
-import { installFromCondaForge } from './condaForge.ts';
 
 export const kubernetesVersion = '1.34.3';
 

@@ -6,10 +6,10 @@ import { join } from 'node:path';
 import { resolveEtcd } from '../../infra/local/etcd/resolve.ts';
 import type { TestCluster } from '../cluster/support/cluster.ts';
 import { kill } from '../cluster/support/commands.ts';
+import { installFromCondaForge } from '../condaForge.ts';
 import { ownAddress } from '../loopback.ts';
 import { type ApiServer, installApiServer, kubernetesVersion, startApiServer } from './apiServer.ts';
 import { type ClientHost, openClientHost } from './clientHost.ts';
-import { installFromCondaForge } from './condaForge.ts';
 import { setCluster } from './moving.ts';
 
 export interface ControlPlaneNode {

@@ -10,10 +10,10 @@ import { clientIdentity } from '../cluster/support/clientIdentity.ts';
 import { createdCluster, eventually, type TestCluster } from '../cluster/support/cluster.ts';
 import { etcdctlAs } from '../cluster/support/etcdctl.ts';
 import { whyNoDiscovery } from '../cluster/support/etcdDiscovery.ts';
+import { installFromCondaForge } from '../condaForge.ts';
 import { onTestFinished } from '../jest/lifecycle.ts';
 import { ownAddress } from '../loopback.ts';
 import { openClientHost } from './clientHost.ts';
-import { installFromCondaForge } from './condaForge.ts';
 import { recipeOf, usersOf } from './recipes.ts';
 
 let cluster: TestCluster;

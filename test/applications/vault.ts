@@ -4,10 +4,10 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { within } from '../cluster/support/cluster.ts';
+import { installFromCondaForge } from '../condaForge.ts';
 import { ownAddress } from '../loopback.ts';
 import type { Program, Running } from './application.ts';
 import type { ClientHost } from './clientHost.ts';
-import { installFromCondaForge } from './condaForge.ts';
 import type { Recipe } from './recipes.ts';
 
 const install = (): Promise<string> => installFromCondaForge('vault', '2.0.1');

@@ -8,8 +8,8 @@ import type { Machine } from '../../infra/local/aws/ec2/machine.ts';
 import type { MetadataSource } from '../../infra/local/aws/ec2/metadata.ts';
 import type { LocalContext } from '../../infra/local/aws/wire/service.ts';
 import { eventually } from '../cluster/support/cluster.ts';
-import { installInstanceNode } from '../instanceNode.ts';
-import { node, prepareGuest } from './guest.ts';
+import { installInstanceNodeFolder } from '../instanceNode.ts';
+import { nodeFolder, prepareGuest } from './guest.ts';
 import { ofImage } from './image.ts';
 import { cgroupIs, cgroups, inCgroup, removeCgroup } from './namespaces.ts';
 import type { Network } from './network.ts';
@@ -78,7 +78,7 @@ export function createHost({ folder, endpoint }: LocalContext, network: Network,
       ...['--boot', `--directory=${directory}`, `--machine=${instanceId}`, `--network-namespace-path=${networkPath}`],
       // Nothing may depend on the systemd of this machine.
       ...['--keep-unit', '--register=no', '--settings=no', '--link-journal=no', '--resolv-conf=off', '--timezone=off'],
-      ...['--console=read-only', `--bind-ro=${installInstanceNode()}:${node}`],
+      ...['--console=read-only', `--bind-ro=${installInstanceNodeFolder()}:${nodeFolder}`],
     ]);
     mkdirSync(consoles, { recursive: true });
     const output = openSync(join(consoles, `${instanceId}.log`), 'a');

@@ -4,8 +4,8 @@ import { dirname, join } from 'node:path';
 import { dataDevice } from '../../infra/cdk/members/userData.ts';
 import type { Instance } from '../../infra/local/aws/ec2/instance.ts';
 
-/** Where a host finds the Node of this process. */
-export const node = '/opt/node';
+/** Where a host finds Node and its shared libraries. */
+export const nodeFolder = '/opt/node';
 /** The device of the data volume, while it is attached. As on EC2, `dataDevice` is a link to it. */
 export const dataDisk = '/disks/data';
 
@@ -28,7 +28,7 @@ const cloudConfig = {
 
 const dnf = `case "$*" in
   repoquery*nodejs24*) echo nodejs24 ;;
-  'install -y nodejs24') ln -sf ${node} /usr/bin/node-24 ;;
+  'install -y nodejs24') ln -sf ${nodeFolder}/bin/node /usr/bin/node-24 ;;
   *) echo "the dnf of this image does not support: $*" >&2; exit 1 ;;
 esac`;
 

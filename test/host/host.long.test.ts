@@ -24,7 +24,7 @@ import { auditTrail } from '../cluster/support/record.ts';
 import { startedSince, startsOf } from '../cluster/support/upgrade.ts';
 import { hasTestFailed } from '../jest/lifecycle.ts';
 import type { Host } from './container.ts';
-import { node } from './guest.ts';
+import { nodeFolder } from './guest.ts';
 import { clusterOptions, type HostCluster, oldAssembly, openHostCluster } from './hostCluster.ts';
 import { createNetwork, type Network } from './network.ts';
 import { etcd } from './prepare.ts';
@@ -191,7 +191,9 @@ test('the supervisor for systemd keeps the contract of both supervisors', async 
     format: 'esm',
     outfile,
   });
-  expect((await host.sh(`${node} /root/contract.mjs`)).split('\n')).toEqual(Object.keys(supervisorContract));
+  expect((await host.sh(`${nodeFolder}/bin/node /root/contract.mjs`)).split('\n')).toEqual(
+    Object.keys(supervisorContract),
+  );
 });
 
 test('after systemctl restart etcd, the agent starts etcd and counts it', async () => {

@@ -17,8 +17,8 @@ export async function prepareFor(files: readonly string[]): Promise<void> {
   if (ofSystem.length === 0) return;
   const isMainJob = ofSystem.every((file) => mainFiles.includes(file));
   await installEtcd(isMainJob ? mainReleases : [...new Set([...etcdVersions, ...currentReleases])]);
-  process.env.INSTANCE_NODE = installInstanceNode();
   if (isMainJob) return;
+  process.env.INSTANCE_NODE = installInstanceNode();
   await installEtcdctl();
   say(`Chromium: ${chromiumOrInstall() ?? 'not here; the tests of the page in a browser are skipped'}`);
 }

@@ -9,10 +9,10 @@ import { delimiter, dirname, join } from 'node:path';
 import { variablesOf } from '../../../infra/local/account/account.ts';
 import type { LocalAws } from '../../../infra/local/aws/localAws.ts';
 import { type Command, type Finished, kill, startCommand } from '../../cluster/support/commands.ts';
+import { installFromCondaForge } from '../../condaForge.ts';
 import { newFolder } from '../../folders.ts';
 import { project } from '../../pages.ts';
 import { installPythonTool } from '../../pythonTools.ts';
-import { installFromCondaForge } from '../condaForge.ts';
 import { joinSockets } from './sockets.ts';
 
 export interface Workstation {
