@@ -28,6 +28,8 @@ export function createEtcdApi(world: EtcdWorld, requests: EtcdRequests, store: V
   const { etcd } = world;
   const leases = createLeases(world, requests);
   const { quorum, change } = requests;
+  /** The revision after each write, by the number of entries in the log. */
+  const revisions = [{ entries: 0, revision: store.revision }];
 
   type Method = (disk: EtcdDisk, body: Body) => Promise<object>;
 
@@ -46,6 +48,7 @@ export function createEtcdApi(world: EtcdWorld, requests: EtcdRequests, store: V
     await quorum(node);
     const response = store.apply(request);
     requests.commit('v3', request);
+    revisions.push({ entries: requests.entries.length, revision: store.revision });
     return response;
   }
 
@@ -134,10 +137,12 @@ export function createEtcdApi(world: EtcdWorld, requests: EtcdRequests, store: V
       if (etcd.memberOf(disk.node)?.learner && path !== '/maintenance/status' && !body.serializable)
         throw new Refused('etcdserver: rpc not supported for learner');
       const answer = await method(disk, body);
+      // The status of a member that lags has the revision that belongs to its applied index.
+      const own = path === '/maintenance/status' ? revisions.findLast(({ entries }) => entries <= disk.last) : null;
       const header = {
         cluster_id: decimal(requests.clusterId()),
         member_id: decimal(data.memberId),
-        revision: String(store.revision),
+        revision: String(own?.revision ?? store.revision),
         raft_term: '1',
       };
       return { header, ...answer };
