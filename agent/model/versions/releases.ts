@@ -8,6 +8,8 @@
  *   3.0.17   kubespray c60d10405, that file; samsung-cnct/kraken-tools 6e9392c, Dockerfile
  *   3.5.0 to 3.5.33, and 3.6.0 to 3.6.14
  *            kubespray's `etcd_binary_checksums` up to 46dbdd39, without versions that had two different values
+ *   3.5.34 to 3.5.37, 3.6.15 to 3.6.18, and 3.7.0 to 3.7.5
+ *            kubespray bd87c7f3, `etcd_binary_checksums` in roles/kubespray_defaults/vars/main/checksums.yml
  */
 import pinned from './checksums.json' with { type: 'json' };
 import { getMinorFacts } from './minors.ts';

@@ -8,7 +8,7 @@ import { replace, settled } from '../support/group.ts';
 import { layoutOf } from '../support/instanceFiles.ts';
 
 /** It has no pinned checksum, so the tasks accept the archive that this test packs. */
-const etcd = '3.5.36';
+const etcd = '3.4.15';
 const gitHub = useGitHub();
 let cluster: TestCluster;
 

@@ -4,7 +4,7 @@ import { describe, expect, test } from '@jest/globals';
 import { findSha256, isVerifiable, officialSha256, officialUrl, officialVersions } from '#model/versions/releases.ts';
 import { compareVersions, isSupported } from '#model/versions/versions.ts';
 import { defaultEtcdVersion } from '../../../../infra/cdk/settings/settingsSchema.ts';
-import { mainReleases } from '../../../etcdVersions.ts';
+import { currentReleases, mainReleases } from '../../../etcdVersions.ts';
 
 describe('official releases', () => {
   test.each(['amd64', 'arm64'] as const)('for %s are pinned by a SHA-256 each, oldest first', (arch) => {
@@ -23,6 +23,11 @@ describe('official releases', () => {
     expect(named.length).toBeGreaterThan(0);
     const needed = [...named, ...mainReleases, defaultEtcdVersion, '2.3.7'];
     expect(needed.filter((version) => !isVerifiable(version, 'amd64'))).toEqual([]);
+  });
+
+  test.each(['amd64', 'arm64'] as const)('that are the default of a minor from 3.5 on are pinned for %s', (arch) => {
+    const defaults = [...currentReleases, defaultEtcdVersion];
+    expect(defaults.filter((version) => officialSha256(version, arch) === null)).toEqual([]);
   });
 
   test('are never the same for both architectures', () => {
