@@ -118,7 +118,7 @@ export function framed(message: Buffer): Buffer {
 }
 
 /** @throws RangeError if a message is too long */
-async function* unframed(
+export async function* unframed(
   stream: AsyncIterable<Buffer>,
   longestMessage = Number.POSITIVE_INFINITY,
 ): AsyncGenerator<Buffer> {

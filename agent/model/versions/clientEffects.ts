@@ -27,6 +27,30 @@ export const clientEffects: readonly ClientEffect[] = [
     source: 'etcd Documentation upgrade_3_5',
   },
   {
+    ranges: [['3.4.38', '3.5.0'], ['3.5.24', '3.6.0'], ['3.6.6']],
+    effect: 'a watch with a negative start revision is cancelled',
+    source: 'etcd pull request 20707',
+  },
+  {
+    ranges: [['3.4.26', '3.5.0'], ['3.5.9']],
+    needsAuth: true,
+    effect: "with auth on, LeaseTimeToLive lists a lease's keys only for a user that may read them all",
+    source: 'etcd pull request 15815',
+  },
+  {
+    ranges: [['3.4.42', '3.5.0'], ['3.5.28', '3.6.0'], ['3.6.9']],
+    needsAuth: true,
+    effect:
+      "with auth on, LeaseKeepAlive needs write access to the lease's keys, LeaseLeases read access to the keys of all leases, and LeaseTimeToLive a user",
+    source: 'etcd CVE-2026-33413',
+  },
+  {
+    ranges: [['3.4.42', '3.5.0'], ['3.5.28', '3.6.0'], ['3.6.9']],
+    needsAuth: true,
+    effect: 'with auth on, a nested transaction needs access to its keys',
+    source: 'etcd CVE-2026-33343',
+  },
+  {
     ranges: [['3.4.42', '3.5.0'], ['3.5.28', '3.6.0'], ['3.6.9']],
     needsAuth: true,
     effect: 'with auth on, MemberList and LeaseKeepAlive need a user, which breaks Patroni before 4.1.1',
@@ -58,8 +82,23 @@ export const clientEffects: readonly ClientEffect[] = [
   },
   {
     ranges: [['3.6.0']],
+    effect: 'errors in a stream of the HTTP gateway have the field "code" instead of "grpc_code" and "http_code"',
+    source: 'measured with 3.5.37 and 3.6.18',
+  },
+  {
+    ranges: [['3.6.0']],
+    effect: 'a range with an undefined sort order is rejected, and so is JSON that has a field twice',
+    source: 'etcd commit 15568f4c00; measured with 3.5.37 and 3.6.18',
+  },
+  {
+    ranges: [['3.6.0']],
     effect: 'the v2 API is gone, and the peer port serves no clients',
     source: 'etcd Documentation upgrade_3_6; CHANGELOG-3.6',
+  },
+  {
+    ranges: [['3.7.0']],
+    effect: 'a range with keys_only returns the lease 0 for every key, unless it sorts by value',
+    source: 'etcd issue 22209',
   },
 ];
 

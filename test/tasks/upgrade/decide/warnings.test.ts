@@ -9,7 +9,7 @@ import { factsOf, surveyOf } from '../../cluster/decide/surveys.ts';
 import { groupOf, instance } from '../../rotation/decide/rotationFacts.ts';
 
 function plan(version: string, input: object, survey: object = {}, more: object = {}) {
-  const releases = ['3.5.36', '3.6.8', '3.6.9', '3.6.10', '3.6.17'].map(
+  const releases = ['3.5.36', '3.6.8', '3.6.9', '3.6.10', '3.6.17', '3.7.5'].map(
     (one) => ({ version: one, from: 'bucket', arch: null }) as const,
   );
   const facts = factsOf([surveyOf('i-1', { version }, survey)], { releases, ...more });
@@ -29,9 +29,10 @@ test.each<[string, string, boolean | null, string[]]>([
   ['3.5.21', '3.6.17', true, ['3573', '3525']],
   ['3.5.36', '3.6.8', true, ['21663', '3525']],
   ['3.6.17', '3.5.36', true, []],
+  ['3.6.17', '3.7.5', false, ['22209']],
 ])('the plan from %s to %s with auth %s cites the issues %j', (from, to, authEnabled, issues) => {
   const warnings = readWarnings(plan(from, { to }, { authEnabled }));
-  expect(warnings.match(/3573|21516|21663|3525/g) ?? []).toEqual(issues);
+  expect(warnings.match(/3573|21516|21663|3525|22209/g) ?? []).toEqual(issues);
 });
 
 test('only an upgrade by replacement warns of the time in which 2 + 1 depends on its second region', () => {
