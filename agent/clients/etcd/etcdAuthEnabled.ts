@@ -1,6 +1,6 @@
 /** Finds out whether auth is on, for every minor. It adds no entry to etcd's log, which AuthStatus would. */
+import { knowsUsersByCertificate } from '#model/rules/lockedOut.ts';
 import { commonNames } from '#model/security/certificates.ts';
-import { compareVersions } from '#model/versions/versions.ts';
 import type { HttpAnswer } from '../http.ts';
 import { requireSuccess } from './etcdAnswers.ts';
 import { authRefusal, callEtcd, callGateway, type EtcdCall } from './etcdCall.ts';
@@ -14,8 +14,7 @@ const read = { path: '/kv/range', body: { key: Buffer.from('etcd-appliance/healt
 /** @throws Error if etcd does not answer */
 export async function readAuthEnabled(member: Member, dataApi: 'v2' | 'v3'): Promise<boolean> {
   if (dataApi === 'v2') return readByV2(member);
-  // Before 3.2, a certificate names no user.
-  const isAnonymous = presentedToEtcd() === null || compareVersions(member.version, '3.2.0') < 0;
+  const isAnonymous = presentedToEtcd() === null || !knowsUsersByCertificate(member.version);
   if (isAnonymous) return isRefused(await callEtcd({ ...member, ...read }));
   // With a certificate, only the gateway is anonymous. Its clients can block it, and a failed login then tells. That
   // comes second, because etcd logs it as a warning if auth is on.

@@ -3,6 +3,7 @@
 import { hasSpace } from '#model/data/fragmentation.ts';
 import { mebibyte } from '#model/data/volumeSpace.ts';
 import { areSecure, stripPort } from '#model/dns/addresses.ts';
+import { knowsUsersByCertificate } from '#model/rules/lockedOut.ts';
 import { getMinorFacts } from '#model/versions/minors.ts';
 import { compareVersions, parseMinor } from '#model/versions/versions.ts';
 import type { OldClusterSurvey, SurveyedMember } from '../../../agent/protocol.ts';
@@ -17,8 +18,6 @@ export interface OldGroup extends GroupState {
 
 /** Earlier releases accept additions that stop the cluster for good: they have no `--strict-reconfig-check`. */
 const oldest = '2.3.0';
-/** etcd uses the common name of a certificate as the user from this release on. */
-const firstWithUsers = '3.2.0';
 /** The leader's clock decides when keys of the v2 API expire. */
 const clockToleranceMs = 3_000;
 /** The STUPS appliance keeps its data on a tmpfs of this size. */
@@ -92,8 +91,8 @@ export function versionProblems(members: Members): readonly string[] {
 }
 
 export function userProblems({ users, members }: OldClusterSurvey, isSecure: boolean): readonly string[] {
-  const [lowest = firstWithUsers] = listVersions(members);
-  if (users === 'none' || (users !== 'v2' && isSecure && compareVersions(lowest, firstWithUsers) >= 0)) return [];
+  const canHaveUser = users !== 'v2' && listVersions(members).every(knowsUsersByCertificate);
+  if (users === 'none' || (canHaveUser && isSecure)) return [];
   return [
     'the old cluster has auth on, but the agents only authenticate with a certificate, to the v3 API of etcd 3.2 and later: disable auth for the adoption (etcdctl auth disable)',
   ];

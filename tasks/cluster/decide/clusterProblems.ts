@@ -1,6 +1,5 @@
 /** Problems that prevent operations on running members. Pure. */
 
-import { commonNames } from '#model/security/certificates.ts';
 import { lockProblems } from '../../lock/decide/lockRules.ts';
 import { describeLinksOfQuorum } from './brokenLinks.ts';
 import { type ClusterFacts, type MemberSurvey, toReports } from './clusterFacts.ts';
@@ -66,7 +65,8 @@ export function passingProblems(facts: ClusterFacts, changed: string): readonly 
   const reports = toReports(surveys);
   return [
     ...groupProblems(facts, changed),
-    ...authProblems(surveys, healthProblems(reports)),
+    ...healthProblems(reports),
+    ...authProblems(surveys),
     ...listProblems(reports, []),
     ...reachProblems(surveys),
   ];
@@ -112,17 +112,10 @@ function groupProblems({ groups, surveys }: ClusterFacts, changed: string): stri
   ];
 }
 
-/**
- * With etcd authentication, agents without a user see all members as unhealthy. Returns one problem that explains this.
- * Upgrades and the way back to plain HTTP depend on whether it is enabled, so one member must have answered that.
- */
-function authProblems(surveys: readonly MemberSurvey[], problems: readonly string[]): readonly string[] {
+/** Upgrades and the way back to plain HTTP depend on whether auth is enabled, so one member must have answered that. */
+function authProblems(surveys: readonly MemberSurvey[]): readonly string[] {
   const isUnknown = surveys.length > 0 && surveys.every(({ survey }) => survey?.authEnabled === null);
-  if (problems.length === 0 && isUnknown) return ['no member has answered whether etcd authentication is enabled'];
-  if (problems.length === 0 || !surveys.some(({ survey }) => survey?.authEnabled)) return problems;
-  return [
-    `etcd authentication is enabled, and the agents cannot check the members. They need TLS and a user ${commonNames.client} with the role root (docs/security.md, "Users of etcd"). Or disable authentication for the upgrade (etcdctl auth disable), and enable it afterwards. For the upgrade to 3.5, etcd requires that (etcd issue 11943)`,
-  ];
+  return isUnknown ? ['no member has answered whether etcd authentication is enabled'] : [];
 }
 
 /** Returns a problem if the clock of the member is wrong. */

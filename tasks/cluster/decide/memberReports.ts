@@ -1,5 +1,6 @@
 /** Reports of the members' agents, and the problems in them. Pure. */
 import { phaseText } from '#model/reports/phase.ts';
+import { findLockOut } from '#model/rules/lockedOut.ts';
 import type { Description } from '../../../agent/protocol.ts';
 
 export interface MemberReport {
@@ -66,8 +67,12 @@ export function healthProblems(reports: readonly MemberReport[]): readonly strin
       description?.member?.clusterId ? [[description.member.clusterId, instanceId] as const] : [],
     ),
   );
+  const lockOut = findLockOut(reports.flatMap(({ description }) => description ?? []));
   // Every member reports an active etcd alarm as its own reason.
-  const problems = [...new Set(unhealthy)];
+  const problems = [
+    ...new Set(unhealthy),
+    ...(lockOut ? [`${lockOut.text} (docs/runbook.md#${lockOut.heading})`] : []),
+  ];
   if (clusters.size <= 1) return problems;
   const said = [...clusters].map(([id, instanceId]) => `${instanceId} is in ${id}`);
   return [...problems, `the members belong to different clusters: ${said.join(', ')}`];

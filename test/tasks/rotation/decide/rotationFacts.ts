@@ -1,6 +1,7 @@
 /** Facts of a cluster for the decisions of a rotation. */
 
 import type { RotationRecord } from '#model/record/rotationRecord.ts';
+import type { ReasonCode } from '#model/reports/reasons.ts';
 import type { Description } from '../../../../agent/protocol.ts';
 import type { GroupInstance, GroupState } from '../../../../tasks/aws/group.ts';
 import type { MemberReport } from '../../../../tasks/cluster/decide/memberReports.ts';
@@ -40,7 +41,7 @@ export const recordOf = (changes: Partial<RotationRecord> = {}): RotationRecord 
   ...changes,
 });
 
-export interface Seen extends Partial<Pick<Description, 'phase' | 'seesNoLeader' | 'answersReads'>> {
+export interface Seen extends Partial<Pick<Description, 'phase' | 'seesNoLeader' | 'answersReads' | 'transport'>> {
   readonly leader?: string;
   /** Names in its member list. */
   readonly lists?: readonly string[];
@@ -48,6 +49,8 @@ export interface Seen extends Partial<Pick<Description, 'phase' | 'seesNoLeader'
   readonly version?: string;
   readonly clusterId?: string;
   readonly unwell?: string;
+  /** The code of `unwell`. */
+  readonly code?: ReasonCode;
   /** Members whose data differs, according to this member. */
   readonly odd?: readonly string[];
   /** The instance that the name `endpoint-1` points to, according to the leader's agent. */
@@ -60,6 +63,7 @@ export function reportOf(name: string, members: readonly string[], seen: Seen = 
   const targets = seen.endpointAt && [{ name: 'endpoint-1', instance: seen.endpointAt }];
   const description = partly<Description>({
     instanceId: name,
+    ...(seen.transport && { transport: seen.transport, address: '127.0.0.1' }),
     phase: seen.phase ?? 'running',
     ...(seen.seesNoLeader && { seesNoLeader: true }),
     ...(seen.answersReads && { answersReads: true }),
@@ -68,7 +72,10 @@ export function reportOf(name: string, members: readonly string[], seen: Seen = 
     problems: [],
     dns: leader === name ? { verdict: 'inSync', ...(targets && { targets }) } : null,
     data: { odd: seen.odd ?? [], split: [] },
-    health: seen.unwell === undefined ? { verdict: 'healthy' } : { verdict: 'converging', reasons: [seen.unwell] },
+    health:
+      seen.unwell === undefined
+        ? { verdict: 'healthy' }
+        : { verdict: 'converging', reasons: [seen.unwell], codes: [seen.code ?? 'other'] },
     member: {
       id: name.toUpperCase(),
       clusterId,

@@ -60,17 +60,11 @@ describe('the preflight', () => {
 
   test('accepts a healthy cluster', () => expect(problems({})).toEqual([]));
 
-  test('accepts auth if the agent’s user exists, and reports only the missing user otherwise', () => {
-    const withAuth = (member: object) => [
-      surveyOf('i-1', member, { authEnabled: true }),
-      ...names.slice(1).map((name) => surveyOf(name)),
-    ];
+  test('accepts auth if the agent’s user exists, and names a member that has another fault', () => {
+    const withAuth = (member: object) =>
+      names.map((name) => surveyOf(name, name === 'i-1' ? member : {}, { authEnabled: true }));
     expect(problems({ surveys: withAuth({}) })).toEqual([]);
-    expect(problems({ surveys: withAuth({ unwell: 'a read and write failed' }) })).toEqual([
-      expect.stringMatching(
-        /^etcd authentication is enabled, .*user etcd-appliance-agent with the role root.*Or disable authentication/,
-      ),
-    ]);
+    expect(problems({ surveys: withAuth({ unwell: 'i-1 sees no leader' }) })).toEqual(['i-1 sees no leader']);
   });
 
   test.each(['inPlace', 'replace'] as const)('refuses once while a member holds different data (%s)', (strategy) => {
@@ -122,12 +116,23 @@ describe('the preflight', () => {
     expect(problems(changes as Partial<UpgradeFacts>).join('; ')).toContain(message);
   });
 
-  test('reports that auth is on, instead of members that are unhealthy because of it', () => {
-    const surveys = names.map((name) => surveyOf(name, { unwell: 'user name is empty' }, { authEnabled: true }));
-    const found = problems({ surveys }).join('; ');
-    expect(found).toContain('etcdctl auth disable');
-    expect(found).not.toContain('user name is empty');
-  });
+  test.each([
+    ['tls', '3.5.36', 'Add the user'],
+    ['both', '3.2.32', 'Add the user'],
+    ['tls', '3.1.20', 'Disable authentication'],
+    ['plain', '3.5.36', 'Disable authentication'],
+  ] as const)(
+    'reports rejected agents with %s and etcd %s beside the other faults: %s',
+    (transport, version, remedy) => {
+      const rejected = { unwell: 'permission denied at i-1', code: 'authRejected', transport, version } as const;
+      const found = problems({ surveys: [surveyOf('i-1', rejected, { authEnabled: true }), silentSurvey('i-2')] }).join(
+        '; ',
+      );
+      expect(found).toContain('permission denied at i-1');
+      expect(found).toContain('the agent of i-2 does not answer');
+      expect(found.match(/Add the user|disable auth\w*/gi)).toEqual([remedy]);
+    },
+  );
 
   test('reports a cluster version behind the members, and a v2 store that does not respond', () => {
     const behind = names.map((name) => surveyOf(name, {}, { v2Problem: 'timeout' }));
