@@ -57,8 +57,13 @@ async function sendCommand(payload: string): Promise<CommandReply> {
 }
 
 async function install(version: string): Promise<number> {
-  const { installRelease } = await import('./host/installProcess.ts');
-  return print(`${await installRelease(agentEnvironment(process.env), version)}\n`);
+  const { chooseExitCode, installRelease } = await import('./host/installProcess.ts');
+  try {
+    return print(`${await installRelease(agentEnvironment(process.env), version)}\n`);
+  } catch (error) {
+    // A call that still waits for its answer would keep the process alive.
+    process.exit(printError(`etcd-agent: ${describeError(error)}\n`, chooseExitCode(error)));
+  }
 }
 
 /** Returns the input of the command, or what is wrong with the options. */

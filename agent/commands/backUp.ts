@@ -109,7 +109,13 @@ export function awaitClusterState(
   context: Pick<CommandContext, 'identity' | 'readClusterView'>,
 ): Promise<ClusterState> {
   const failure = `${context.identity.instanceId} was not backed up, because the members' data could not be compared`;
-  const read = () => context.readClusterView().then((view) => (view.state === null ? view.reason : view.state));
+  async function read(): Promise<ClusterState | string> {
+    const view = await context.readClusterView();
+    if (view.state !== null) return view.state;
+    // The table can stay away for longer than this waits, so the whole command is repeated.
+    if (view.code === 'recordUnreachable') throw new Fault('AwsUnavailable', `${failure}: ${view.reason}`);
+    return view.reason;
+  }
   return poll(untilKnown, read, (why) => new Fault('BackupFailed', `${failure}: ${why}`));
 }
 

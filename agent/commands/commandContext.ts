@@ -65,7 +65,7 @@ export interface CommandContext
   readonly describe: () => Promise<Description>;
   /**
    * Installs a release if it is missing.
-   * @returns path of the binary @throws Fault `ReleaseUnavailable`
+   * @returns path of the binary @throws as `Releases.install`
    */
   readonly install: (version: string) => Promise<string>;
   /** Writes this member's own key through its etcd, and reads it back. Throws etcd's message. */

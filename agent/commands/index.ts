@@ -35,6 +35,7 @@ import { findLostQuorum } from './lostQuorum.ts';
 import { measureOldValues } from './measureOldValues.ts';
 import { measureRoundTrips } from './measureRoundTrips.ts';
 import { observeOldMembers } from './observeOldMembers.ts';
+import { outlastAws } from './outlastAws.ts';
 import { pauseInstance } from './pauseInstance.ts';
 import { putKeys } from './putKeys.ts';
 import { reconfigureMember } from './reconfigureMember.ts';
@@ -74,6 +75,20 @@ const defaultHeartbeatSeconds = 10;
 const answerWithinMs = 8_000;
 /** A cause can quote a key. It shares a reply of 24,000 characters with the description of the member. */
 const mostCauseBytes = 4_000;
+
+/** The steps of a hop or a reconfiguration. They are repeated as a whole after a passing error of AWS. */
+const rollingSteps: readonly CommandName[] = [
+  'installRelease',
+  'reviveMember',
+  'backUp',
+  'deleteV2Keys',
+  'checkV2Store',
+  'prepareDowngrade',
+  'upgradeMember',
+  'reconfigureMember',
+  'awaitClusterVersion',
+  'takeRaftSnapshot',
+];
 
 export function createCommands(options: CommandsOptions): CommandReceiver {
   const { state, tokens, log } = options;
@@ -178,7 +193,8 @@ export function createCommands(options: CommandsOptions): CommandReceiver {
       describeDrill: async () => options.drills.describe(fencingToken),
     };
     // The envelope was validated, so the input belongs to its command.
-    return (verbs[command] as (asked: unknown) => Promise<unknown>)(input);
+    const work = () => (verbs[command] as (asked: unknown) => Promise<unknown>)(input);
+    return rollingSteps.includes(command) ? outlastAws(upgrade, work) : work();
   }
 
   async function accept(envelope: CommandEnvelope): Promise<CommandReply> {

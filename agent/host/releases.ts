@@ -3,6 +3,7 @@ import { existsSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
+import { canFailurePass } from '#model/reports/failedCalls.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { explainMissingReleases } from '#model/versions/missingReleases.ts';
 import { officialUrl } from '#model/versions/releases.ts';
@@ -33,7 +34,8 @@ export interface Releases extends Installed {
   /**
    * Installs a release if it is missing, from the cluster's bucket or else from the official source.
    * @returns path of the binary
-   * @throws Fault `ReleaseUnavailable` with all failed sources
+   * @throws Fault `ReleaseUnavailable` with all failed sources; Fault `AwsUnavailable` if the bucket may have the release,
+   * but could not be read; Error if the disk fails
    */
   install(version: string): Promise<string>;
 }
@@ -70,6 +72,7 @@ export function createReleases(folder: string, bucket: string, download: Downloa
   async function installFromAnySource(version: string): Promise<string> {
     const stored = `s3://${bucket}/${bucketKeys.etcdRelease(version, ownArch)}`;
     let bucketProblem = 'not there, or without its .sha256';
+    let isBucketUnread = false;
     try {
       const found = await fromBucket(version);
       if (found !== null) {
@@ -77,6 +80,9 @@ export function createReleases(folder: string, bucket: string, download: Downloa
         return stored;
       }
     } catch (error) {
+      isBucketUnread = canFailurePass(error);
+      // Another source does not help if a call of the file system has failed.
+      if (!isBucketUnread && (error as NodeJS.ErrnoException).syscall !== undefined) throw error;
       bucketProblem = describeError(error);
     }
     const limits = { stalledMs, deadline: AbortSignal.timeout(archiveTimeoutMs) };
@@ -84,6 +90,7 @@ export function createReleases(folder: string, bucket: string, download: Downloa
       unpack(content, sha256, folder, version),
     );
     if (missing === null) return officialUrl(version, ownArch);
+    if (isBucketUnread) throw new Fault('AwsUnavailable', `${stored} could not be read: ${bucketProblem}`);
     throw new Fault('ReleaseUnavailable', `${stored}: ${bucketProblem}; ${explainMissingReleases([missing], bucket)}`);
   }
 

@@ -1,5 +1,8 @@
 /** The errors of calls to AWS. */
 
+import { canFailurePass } from '#model/reports/failedCalls.ts';
+import type { FaultName } from '#model/reports/faults.ts';
+
 /** An error response of AWS; `code` is AWS's error code. */
 export class AwsCallError extends Error {
   override readonly name = 'AwsCallError';
@@ -18,6 +21,14 @@ export class AwsCallError extends Error {
 export class NoAnswer extends Error {
   override readonly name = 'NoAnswer';
   readonly code = 'NoAnswer';
+}
+
+/** Returns whether an error, or its cause, is a failed call to AWS that can succeed later. No error of etcd is one. */
+export function isPassingAwsError(error: unknown): boolean {
+  if (error instanceof AwsCallError || error instanceof NoAnswer) return canFailurePass(error);
+  if (typeof error !== 'object' || error === null) return false;
+  const { name, cause } = error as Error;
+  return name === ('AwsUnavailable' satisfies FaultName) || isPassingAwsError(cause);
 }
 
 interface SdkError extends NodeJS.ErrnoException {

@@ -9,6 +9,7 @@ import { isAuthInForce, whyAuthMustStayOff } from '#model/users/authRequired.ts'
 import type { EtcdUsers } from '#model/users/userChanges.ts';
 import { getDatabasePath } from '#storage/bbolt/database.ts';
 import { readStoredUsers } from '#storage/schema/users.ts';
+import { isPassingAwsError } from '../../clients/aws/awsErrors.ts';
 import { createEtcdAuth, type EtcdAuth } from '../../clients/etcd/etcdAuth.ts';
 import { authRefusal } from '../../clients/etcd/etcdCall.ts';
 import { createEtcdClient, type EtcdClient } from '../../clients/etcd/etcdClient.ts';
@@ -75,6 +76,8 @@ export async function secureData(
     await restore(null, { ...describeNewCluster(data, target), withoutAuth: true });
     if ((await secureUsers(true)) !== 'done') throw new Error('etcd still rejects the agent');
   } catch (error) {
+    // The agent tries again, so that is no reason to do without auth.
+    if (isPassingAwsError(error)) throw error;
     const remedy = 'To start the cluster without auth, deploy "auth": false';
     throw new Error(`auth was not enabled in the restored data: ${describeError(error)}. ${remedy}`);
   }

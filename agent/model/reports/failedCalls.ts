@@ -45,6 +45,11 @@ export function classifyFailedCall(error: unknown): CallFailure {
   return ofCause === 'other' && name === 'NoAnswer' ? 'unreachable' : ofCause;
 }
 
+/** Returns whether the same call can succeed later. An instance gets its credentials from the instance metadata. */
+export function canFailurePass(error: unknown): boolean {
+  return ['unreachable', 'throttled', 'noCredentials'].includes(classifyFailedCall(error));
+}
+
 /**
  * Throws the error of a credential provider under the SDK's name for those. The SDK passes on the errors of STS as they
  * are (`resolveAssumeRoleCredentials` of `@aws-sdk/credential-provider-ini`), so they look like those of the call itself.

@@ -29,14 +29,16 @@ export function explain(caught: Caught): Explanation {
 
 /**
  * Puts the reason why a release is not in the bucket before the failure of its installation. A member without a route to
- * GitHub can report only that.
+ * GitHub can report only that. If the copy has failed for another reason than the release, such as an outage of S3,
+ * that reason names the failure.
  */
 export function addStoringFailure(failure: Explanation, notStored: Caught | undefined): Explanation {
   if (notStored === undefined || failure.error !== 'ReleaseUnavailable') return failure;
   // The other lines are advice.
   const [ofMember] = failure.cause.split('\n');
-  const cause = `the release was not copied to the bucket: ${explain(notStored).cause}\nA member then reported: ${ofMember}`;
-  return { ...failure, cause };
+  const ofCopy = explain(notStored);
+  const cause = `the release was not copied to the bucket: ${ofCopy.cause}\nA member then reported: ${ofMember}`;
+  return { error: ofCopy.error === 'ReleaseNotReachable' ? failure.error : ofCopy.error, cause };
 }
 
 /**

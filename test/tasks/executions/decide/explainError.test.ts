@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals';
-import { explain } from '../../../../tasks/executions/decide/explainError.ts';
+import { addStoringFailure, explain } from '../../../../tasks/executions/decide/explainError.ts';
 
 const general = '(runbook: docs/runbook.md#unexpected-errors)';
 const none = `the state machine stopped and reported no cause ${general}`;
@@ -30,3 +30,11 @@ test('a cause is truncated to 4,000 characters', () =>
 test.each(['{"ExecutionArn":"inner","Error":"Other"}', 'null'])('the cause %s of another error is kept', (Cause) =>
   expect(explain({ Error: 'Throttled', Cause })).toEqual({ error: 'Throttled', cause: `${Cause} ${general}` }),
 );
+
+test.each([
+  ['AwsUnavailable', 'AwsUnavailable'],
+  ['ReleaseNotReachable', 'ReleaseUnavailable'],
+])('a release that was not copied because of %s halts with %s', (ofCopy, error) => {
+  const ofMember = { error: 'ReleaseUnavailable', cause: 'not there' };
+  expect(addStoringFailure(ofMember, { Error: ofCopy, Cause: 'it failed' })).toMatchObject({ error });
+});
