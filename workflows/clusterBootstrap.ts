@@ -3,6 +3,7 @@
  *
  *   Receive the request -> Check the request -> Read the cluster record -> Bootstrap record exists?
  *     yes -> Wait until every member is healthy
+ *     the cluster is in use -> Note that the cluster exists -> Find the instances in service
  *     no -> Store the release -> Find the instances in service -> Enough instances in service?
  *       no -> Wait for more instances -> Find the instances in service
  *       yes -> Write the bootstrap record -> Wait until every member is healthy
@@ -12,6 +13,7 @@
  *   a failure by a lost instance -> Continue without the lost members -> Wait until every member is healthy
  *   a failure -> Explain the failure -> Request invalid?
  *     yes -> Bootstrap refused
+ *     the cluster is in use -> Explain that nothing was changed -> Bootstrap refused
  *     no -> Bootstrap failed
  *
  * In several regions, these come before the bootstrap record is written:
@@ -27,7 +29,7 @@
  *       yes, or the time is up -> Wait until every member is healthy
  *
  * The machine is idempotent: it writes the record once and leaves healthy members unchanged. On a cluster that exists
- * already, it waits until all members are healthy and changes nothing.
+ * already, it waits until all members are healthy and changes nothing. A failure is then a refusal, which no alarm counts.
  */
 import { Duration } from 'aws-cdk-lib';
 import type { IFunction } from 'aws-cdk-lib/aws-lambda';
@@ -38,6 +40,8 @@ import {
   type IChainable,
   JsonPath,
   Map as MapState,
+  Pass,
+  Result,
   Succeed,
   Wait,
   WaitTime,
@@ -79,7 +83,10 @@ export function clusterBootstrap(machine: MachineScope, props: ClusterBootstrapP
   const measureAndWrite = severalRegions ? measureAndRecordTiming(machine, props, state).next(write) : write;
 
   state.receiveRequest.next(state.checkRequest).next(state.readRecord).next(state.hasRecord);
-  state.hasRecord.when(isRecordWritten, state.awaitEveryMember, yes).otherwise(state.storeRelease);
+  state.hasRecord
+    .when(isRecordWritten, state.awaitEveryMember, yes)
+    .when(Condition.isPresent('$.record.isInUse'), state.noteExisting.next(state.findInstances), inUse)
+    .otherwise(state.storeRelease);
 
   state.storeRelease.next(state.findInstances).next(state.hasEnoughInstances);
   state.hasEnoughInstances
@@ -112,7 +119,10 @@ export function clusterBootstrap(machine: MachineScope, props: ClusterBootstrapP
     state.explainFailure,
   );
   state.explainFailure.next(state.isRequestInvalid);
-  state.isRequestInvalid.when(hasFailedAtRequest, state.refused, yes).otherwise(state.failed);
+  state.isRequestInvalid
+    .when(Condition.or(hasFailedAtRequest, isForAdoption), state.refused, yes)
+    .when(Condition.isPresent('$.existed'), state.explainExisting.next(state.refused), inUse)
+    .otherwise(state.failed);
 
   return state.receiveRequest;
 }
@@ -123,6 +133,13 @@ const hasFailedAtRequest = Condition.and(
   Condition.isNotPresent('$.checked'),
   Condition.stringEquals('$.explanation.error', invalidInput),
 );
+/** Only `readClusterRecord` runs between these two results. */
+const isForAdoption = Condition.and(
+  Condition.isPresent('$.checked'),
+  Condition.isNotPresent('$.record'),
+  Condition.stringEquals('$.explanation.error', 'PreflightFailed' satisfies FaultName),
+);
+const inUse = { comment: 'the cluster is in use' } as const;
 const ignored = { resultPath: JsonPath.DISCARD } as const;
 const onLoss = { errors: ['InstanceLost' satisfies FaultName], ...ignored };
 
@@ -203,7 +220,12 @@ function createStates(machine: MachineScope, props: ClusterBootstrapProps) {
     }),
     checkRequest: step(machine, 'Check the request', 'checkRequest', checked, '$.checked'),
     readRecord: step(machine, 'Read the cluster record', 'readClusterRecord', {}, '$.record'),
-    hasRecord: new Choice(scope, 'Bootstrap record exists?'),
+    hasRecord: new Choice(scope, 'Bootstrap record exists?', otherwiseMeans('no')),
+    // Later states replace `$.record`.
+    noteExisting: new Pass(scope, 'Note that the cluster exists', {
+      result: Result.fromBoolean(true),
+      resultPath: '$.existed',
+    }),
 
     storeRelease: storeRelease(machine, 'Store the release', etcdVersion),
     findInstances: step(
@@ -254,7 +276,17 @@ function createStates(machine: MachineScope, props: ClusterBootstrapProps) {
     created: new Succeed(scope, 'Cluster created', { outputPath: '$.membership' }),
 
     explainFailure: explainFailure(machine, 'Explain the failure'),
-    isRequestInvalid: new Choice(scope, 'Request invalid?'),
+    isRequestInvalid: new Choice(scope, 'Request invalid?', otherwiseMeans('no')),
+    explainExisting: new Pass(scope, 'Explain that nothing was changed', {
+      parameters: {
+        error: JsonPath.stringAt('$.explanation.error'),
+        cause: JsonPath.format(
+          'the cluster exists already, and nothing was changed. Run status, because its members were not all found healthy: {}',
+          JsonPath.stringAt('$.explanation.cause'),
+        ),
+      },
+      resultPath: '$.explanation',
+    }),
     refused: failExplained(scope, refusedStates.ClusterBootstrap),
     failed: failExplained(scope, 'Bootstrap failed'),
   };

@@ -58,9 +58,10 @@ export const describeMember: Handler<'describeMember'> = async (input) => {
 export const confirmMembership: Handler<'confirmMembership'> = async ({ members, record }) => {
   const lost = record.lost ?? [];
   await failIfLost(members.map(({ member }) => member));
-  // In a cluster with stored data, members join one by one, and so do the successors.
-  const isOptional = (name: string): boolean => lost.includes(name) || (lost.length > 0 && record.state === 'created');
-  const agreement = judgeAgreement(members, isOptional);
+  const isCreated = record.state === 'created';
+  // Operations change the members and the releases of a created cluster. With stored data, members join one by one.
+  const isOptional = (name: string): boolean => lost.includes(name) || (isCreated && record.names.length === 0);
+  const agreement = judgeAgreement(members, isOptional, isCreated);
   if (agreement.verdict === 'disagreed') throw new Fault('MembersDisagree', agreement.reasons.join('; '));
   const { verdict: _, ...membership } = agreement;
   const dormant = await readDormant();

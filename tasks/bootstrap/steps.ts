@@ -2,7 +2,9 @@
 
 import { createHash } from 'node:crypto';
 import { hasReached } from '#model/record/adoption.ts';
+import { isDormant } from '#model/record/dormant.ts';
 import { Fault } from '#model/reports/faults.ts';
+import { clonesPrefix } from '#model/rules/recovery.ts';
 import { firstWithUsers } from '#model/users/declaredUsers.ts';
 import { isOlderMinor } from '#model/versions/versions.ts';
 import { environment } from '../aws/environment.ts';
@@ -61,11 +63,18 @@ export const readClusterRecord: Handler<'readClusterRecord'> = async () => {
       'an adoption is under way, or was rolled back: start AdoptCluster with the setting adopt, or delete this stack',
     );
   const state = deriveRecordState(record);
-  if (record === null || state.state !== 'written') return state;
+  if (record === null) return state;
+  if (state.state === 'created') return (await awaitsFirstStart()) ? state : { ...state, isInUse: true };
   const missing = listMissingMembers(record, stayingIds(await readGroups()));
   if (missing.length === 0) return state;
   return (await isAbandoned(record)) ? deriveRecordState(null) : dropLostMembers({ record: state });
 };
+
+/** A clone, and a cluster that returns after its deletion, are marked as created before their members have started. */
+async function awaitsFirstStart(): Promise<boolean> {
+  const [dormant, isBack] = await Promise.all([readDormant(), isReturning()]);
+  return isBack || (isDormant(dormant) && dormant.data.key.startsWith(clonesPrefix));
+}
 
 /**
  * Returns the instances in service.

@@ -34,6 +34,8 @@ export interface RecordState {
   readonly names: readonly string[];
   /** Release that every member must run, as X.Y.Z. Null once the cluster was created, because upgrades change it. */
   readonly etcdVersion: string | null;
+  /** Only from `readClusterRecord`: the cluster was created, and neither a clone nor a return has to be completed. */
+  readonly isInUse?: true;
   /** Instances that were lost during the bootstrap, and are not in `members`. Absent: none. */
   readonly lost?: readonly string[];
 }

@@ -72,6 +72,7 @@ test.each([
   ['ClusterBootstrap', 'checkRequest', 'InvalidInput', false],
   ['ClusterBootstrap', 'checkRequest', 'PreflightFailed', true],
   ['ClusterBootstrap', 'readClusterRecord', 'InvalidInput', true],
+  ['ClusterBootstrap', 'readClusterRecord', 'PreflightFailed', false],
 ] as const)('%s fails at %s with %s; its alarm counts that: %s', async (machine, task, fault, counts) => {
   const { status, error, path } = await run(machine, {}, task, new Fault(fault, 'because'));
   expect([status, error, path.at(-1) !== refusedStates[machine]]).toEqual(['FAILED', fault, counts]);

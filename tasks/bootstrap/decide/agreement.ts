@@ -23,10 +23,12 @@ export type Agreement =
  * Compares the cluster ids, versions and member lists of the reports. The lists must contain exactly the reporting
  * members.
  * @param isOptional whether a list may have or lack this name
+ * @param mayBeUpgrading whether the versions may differ
  */
 export function judgeAgreement(
   reports: readonly FormedMemberReport[],
   isOptional: (name: string) => boolean = () => false,
+  mayBeUpgrading = false,
 ): Agreement {
   const joinRequired = (list: readonly string[]): string =>
     list
@@ -36,7 +38,7 @@ export function judgeAgreement(
   const names = reports.map(({ member }) => member).sort();
   const reasons = [
     ...listDifferences('cluster id', reports, ({ clusterId }) => clusterId),
-    ...listDifferences('etcd version', reports, ({ etcdVersion }) => etcdVersion),
+    ...(mayBeUpgrading ? [] : listDifferences('etcd version', reports, ({ etcdVersion }) => etcdVersion)),
     ...reports
       .filter(({ members }) => joinRequired(members) !== joinRequired(names))
       .map(
