@@ -1,16 +1,20 @@
 /** An upgrade must not take a crash of its release for a loss. */
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
+import { findWaysOut } from '../../../infra/cli/status/problems/haltedOperation.ts';
 import { lossStates } from '../../../workflows/states/stateNames.ts';
 import { expectAtRest, readVersions } from '../../cluster/maintenance/maintainedCluster.ts';
 import { listAdvisedStarts } from '../../cluster/support/advisedStarts.ts';
-import { succeeds, type TestCluster } from '../../cluster/support/cluster.ts';
-import { starterOf, upgrade } from '../../cluster/support/executions.ts';
+import { succeeds, type TestCluster, within } from '../../cluster/support/cluster.ts';
+import { readStatusHere } from '../../cluster/support/console.ts';
+import { starterOf, startUpgrade, stop, upgrade } from '../../cluster/support/executions.ts';
 import { settled } from '../../cluster/support/group.ts';
 import { crash } from '../../cluster/support/instanceFaults.ts';
 import { beforeState } from '../../cluster/support/lambdas.ts';
 import { foundLongAgo, maintain } from '../../cluster/support/maintenance.ts';
+import { lostAt, startTraffic } from '../../cluster/support/traffic.ts';
 import { findRunning } from '../../cluster/support/upgrade.ts';
 import type { Simulation } from '../simulatedMachine.ts';
 import { createGated, minuteMs, old, to } from './support.ts';
@@ -83,3 +87,35 @@ test.each([3, 5])('the first advice cures two of %i members on which a new minor
   expect(await readVersions(cluster)).toEqual(Array(members).fill(to));
   simulation.weather.failingStarts.clear();
 });
+
+test.each([
+  ['minor', to, latestPatch('3.6'), 2],
+  ['minor', to, latestPatch('3.6'), 1],
+  ['patch', old, to, 2],
+])(
+  'the status offers the rollback first while the upgrade runs: a %s from %s to %s crashes on %i of 3',
+  async (_, from, next, count) => {
+    const cluster = await createGated({}, { etcd: from });
+    const traffic = startTraffic({ cluster, etcd: from, everyMs: 1_000 });
+    // No task watches the members during a pause.
+    const execution = await startUpgrade(cluster, { to: next, pauseBetweenMembersSeconds: 300 });
+    await beforeState(cluster.localAws, `Wait until the cluster is healthy (after ${count} of 3)`, () => {});
+    await sleep(20_000);
+    await crashRelease(cluster, next);
+    const facts = await within(2 * minuteMs, 'crash loops', async () => {
+      const read = await readStatusHere(cluster);
+      return read.group.instances.filter(({ agent }) => agent?.phase === 'crashLooping').length === count && read;
+    });
+    const [first] = findWaysOut(facts);
+    expect([facts.holderEnded, first?.input]).toEqual([false, { action: 'rollBack' }]);
+    expect(first?.remark).toContain(`stop the execution ${execution}`);
+
+    await stop(cluster, execution);
+    await succeeds(upgrade(cluster, first?.input));
+    const members = await settled(cluster, 3, minuteMs);
+    expect(await readVersions(cluster)).toEqual([from, from, from]);
+    const written = await traffic.stop();
+    for (const { address } of members) expect(await lostAt(address, from, written)).toEqual([]);
+    simulation.weather.failingStarts.clear();
+  },
+);

@@ -1,6 +1,7 @@
 /** Describes a halted operation, and finds its ways out. Pure. */
 
-import type { RegionChangeRecord, UpgradeRecord } from '#model/record/record.ts';
+import { isOfHolder } from '#model/record/lockHolder.ts';
+import type { LockRecord, RegionChangeRecord, UpgradeRecord } from '#model/record/record.ts';
 import type { Heading } from '#model/reports/headings.ts';
 import type { Problem } from '#model/reports/problems.ts';
 import { regionOfZone } from '#model/rules/regions.ts';
@@ -98,19 +99,33 @@ export function findWaysOut(facts: StatusFacts): readonly WayOut[] {
 }
 
 function listOtherWays(facts: StatusFacts): readonly WayOut[] {
-  const { lock, holderEnded, upgrade, regionChange, upgradeAlarms, adoption, trustedGenerations, halted } = facts;
-  if (lock?.holder === undefined || !holderEnded) return [...listWaysWithoutHalt(facts), ...findWayToOneRelease(facts)];
-  const reports = listReports(facts);
-  const firing = upgradeAlarms?.firing ?? [];
+  const { lock, holderEnded } = facts;
+  if (lock?.holder !== undefined && holderEnded) return listWaysOfHalt(facts, lock);
+  return [...listWayBackAfterStop(facts), ...listWaysWithoutHalt(facts), ...findWayToOneRelease(facts)];
+}
+
+/** An upgrade can take minutes to notice that its release crashes, or hours in a pause. Its halt would advise this too. */
+function listWayBackAfterStop(facts: StatusFacts): readonly WayOut[] {
+  const { lock, upgrade } = facts;
+  if (lock?.holder === undefined || upgrade === null || !isOfHolder(upgrade, lock)) return [];
+  // The members crash on the release that the execution is already leaving.
+  if (upgrade.current?.back || findPatchInStatus(facts)?.from === upgrade.to) return [];
+  if (!listReports(facts).some(({ description }) => description?.phase === 'crashLooping')) return [];
+  const [best] = listWaysOfHalt(facts, lock);
+  return best?.kind === 'back' ? [{ ...best, remark: `First stop the execution ${lock.holder}` }] : [];
+}
+
+function listWaysOfHalt(facts: StatusFacts, lock: LockRecord): readonly WayOut[] {
+  const { upgrade, regionChange, upgradeAlarms, adoption, trustedGenerations, halted } = facts;
   return listWaysOut({
     lock,
     upgrade,
     regionChange,
-    reports,
+    reports: listReports(facts),
     returnsTo: findPatchInStatus(facts)?.from,
     silence: facts.silence,
     seen: facts,
-    firing,
+    firing: upgradeAlarms?.firing ?? [],
     hasUnreadAlarms: upgradeAlarms?.unknown != null,
     adoption,
     trustedGenerations,
