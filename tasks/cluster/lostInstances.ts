@@ -10,21 +10,27 @@ import { withInstances } from '../lock/decide/lockRules.ts';
 import { amendLock } from '../lock/lease.ts';
 import type { LockHolder } from '../sharedTasks.ts';
 import { describeLost, listDeparted, whyPlanIsStale } from './decide/fullStrength.ts';
-import { stayingIds, stayingInstances } from './decide/groupInstances.ts';
+import { areSwitchedOff, stayingIds, stayingInstances, switchedOffText } from './decide/groupInstances.ts';
 
 /**
  * Returns the groups, and notes their instances in the lock. Every task that chooses or terminates a member reads them
  * here, so that no operation takes a successor for a member that it has prepared or added.
- * @throws Fault `InstanceLost` if the lock allows repairs, and the plan is stale; or as renewLease
+ * @throws Fault `InstanceLost` if the lock allows repairs, and the plan is stale; or as failIfSwitchedOff and renewLease
  */
 export async function readPlannedGroups(holder: LockHolder): Promise<readonly GroupState[]> {
   const groups = await readGroups();
+  failIfSwitchedOff(groups);
   await amendLock(holder, (lock) => {
     const stale = whyPlanIsStale(listDeparted(lock.instances ?? [], groups), groups);
     if (stale !== null && lock.allowsRepairs) throw new Fault('InstanceLost', stale);
     return withInstances(lock, stayingIds(groups));
   });
   return groups;
+}
+
+/** @throws Fault `ClusterSwitchedOff`: the instances that leave are not lost, and no operation launches others */
+export function failIfSwitchedOff(groups: readonly GroupState[]): void {
+  if (areSwitchedOff(groups)) throw new Fault('ClusterSwitchedOff', switchedOffText);
 }
 
 /**

@@ -22,7 +22,7 @@ import {
 import { stayingIds } from '../cluster/decide/groupInstances.ts';
 import { describeLostQuorum, isMajorityLost, listLeaderless, namesLostQuorum } from '../cluster/decide/lostQuorum.ts';
 import type { MemberReport } from '../cluster/decide/memberReports.ts';
-import { readLost } from '../cluster/lostInstances.ts';
+import { failIfSwitchedOff, readLost } from '../cluster/lostInstances.ts';
 import { describeMembers, retryTransientProblems } from '../cluster/queryAgents.ts';
 import { explain } from '../executions/decide/explainError.ts';
 import { renewLease } from '../lock/lease.ts';
@@ -69,9 +69,10 @@ async function readLossFacts(
 /** Longer than an election, also with the timing for two regions. */
 const electionMs = 30_000;
 
-/** @throws Fault `InstanceLost` if the quorum is lost: a recovery needs the lock */
+/** @throws Fault `InstanceLost` if the quorum is lost: a recovery needs the lock; or as failIfSwitchedOff */
 async function requireQuorum({ execution }: LockHolder, facts: LossFacts): Promise<void> {
-  const { askedAtMs, reports, expected, lost } = facts;
+  const { askedAtMs, groups, reports, expected, lost } = facts;
+  failIfSwitchedOff(groups);
   if (isMajorityLost(reports, lost, expected)) throw new Fault('InstanceLost', describeLostQuorum(describeLost(lost)));
   if (listLeaderless(reports).length === 0) return;
   const answering = reports.filter(({ description }) => description !== null).map(({ instanceId }) => instanceId);

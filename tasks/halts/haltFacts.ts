@@ -1,10 +1,11 @@
 /** Reads the facts for the ways out of a halt, and adds those to a refusal. */
 
 import type { LockRecord } from '#model/record/record.ts';
-import { Fault } from '#model/reports/faults.ts';
+import { Fault, type FaultName } from '#model/reports/faults.ts';
 import { formatWays, type HaltFacts, type WayOut } from '../advice/decide/wayOut.ts';
 import { describeSilence } from '../advice/decide/waysWithoutRegion.ts';
 import { readTrustedGenerations } from '../aws/authorityRecord.ts';
+import { readGroups } from '../aws/group.ts';
 import {
   isNeverCreated,
   readActiveRegions,
@@ -13,7 +14,10 @@ import {
   readSettings,
   readUpgrade,
 } from '../aws/record.ts';
+import { isSymptomOfLoss } from '../cluster/decide/fullStrength.ts';
+import { areSwitchedOff, switchedOffText } from '../cluster/decide/groupInstances.ts';
 import { readAlarmStates } from '../cluster/readAlarmStates.ts';
+import { explain } from '../executions/decide/explainError.ts';
 import { readLockFacts } from '../lock/lockHolder.ts';
 import type { Explanation } from '../sharedTasks.ts';
 import { findSuspectedPatch } from '../upgrade/decide/revival.ts';
@@ -64,6 +68,13 @@ export async function explainSilence(explanation: Explanation): Promise<Explanat
   };
   const state = await readInTime(readState(), adviseWithinMs);
   return state === undefined ? explanation : { ...explanation, cause: `${explanation.cause}. ${state}` };
+}
+
+/** Names the switch-off of the cluster in place of its symptom: a step sees only that instances leave, or are silent. */
+export async function explainSwitchOff(explanation: Explanation): Promise<Explanation> {
+  const groups = isSymptomOfLoss(explanation) ? await readInTime(readGroups()) : undefined;
+  if (groups === undefined || !areSwitchedOff(groups)) return explanation;
+  return explain({ Error: 'ClusterSwitchedOff' satisfies FaultName, Cause: switchedOffText });
 }
 
 /** Returns undefined if the facts cannot be read. */

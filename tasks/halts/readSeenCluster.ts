@@ -6,7 +6,7 @@ import { findSilence } from '../advice/decide/waysWithoutRegion.ts';
 import type { GroupState } from '../aws/group.ts';
 import { readGroup } from '../aws/group.ts';
 import { listClusterInstancesIn } from '../aws/instances.ts';
-import { readActiveRegions, readSettings } from '../aws/record.ts';
+import { readActiveRegions, readDormant, readSettings } from '../aws/record.ts';
 import { noteRegionOf } from '../aws/runCommand.ts';
 import { unlessSilent } from '../aws/silentRegion.ts';
 import type { SeenCluster, SeenInstance, SilentPlace } from '../cluster/decide/clusterPicture.ts';
@@ -32,6 +32,11 @@ export async function readSeenCluster(
   const groups = answers.flatMap(({ group }) => group ?? []);
   const instances = answers.flatMap((answer) => answer.instances);
   const intended = settings?.regions?.filter(({ region }) => regions.includes(region)) ?? 'unknown';
+  // After the instances, because the last member records its stored data before its instance ends.
+  const [recorded, dormant] = await Promise.all([
+    readInTime(readRecordedMembers(instances)),
+    readInTime(readDormant()),
+  ]);
   const seen: SeenCluster = {
     group: {
       desired: answers.reduce((sum, one) => sum + (one.group?.desiredCapacity ?? one.instances.length), 0),
@@ -40,7 +45,8 @@ export async function readSeenCluster(
     ...(regions.length > 1 && { regions: intended }),
     silent: answers.flatMap(({ silent }) => silent ?? []),
     withoutEc2: regions.filter((_, at) => !answers[at]?.hasEc2),
-    recorded: await readInTime(readRecordedMembers(instances)),
+    recorded,
+    dormant,
   };
   const layout = groups.map(({ region, desiredCapacity }) => ({ region, members: desiredCapacity }));
   return { seen, reports: answers.flatMap(({ reports }) => reports), silence: findSilence(seen, layout) };

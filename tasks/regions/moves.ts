@@ -1,10 +1,10 @@
 /** The steps of MultiregionMigration that move one member. */
 
 import { Fault } from '#model/reports/faults.ts';
-import { readGroup, setDesiredCapacity, terminateInstance } from '../aws/group.ts';
+import { readGroup, readGroups, setDesiredCapacity, terminateInstance } from '../aws/group.ts';
 import { audit } from '../aws/record.ts';
 import { stayingIds, stayingInstances } from '../cluster/decide/groupInstances.ts';
-import { dismissMember, readPlannedGroups } from '../cluster/lostInstances.ts';
+import { dismissMember, failIfSwitchedOff, readPlannedGroups } from '../cluster/lostInstances.ts';
 import { describeMembers, retryBetweenMembers } from '../cluster/queryAgents.ts';
 import { withSummary } from '../executions/decide/withSummary.ts';
 import { shortenLabel } from '../executions/shortenLabel.ts';
@@ -56,6 +56,7 @@ export const addMember: Handler<'addMember'> = async (input) => {
   const { move, stateInput } = input;
   await renewLease(input);
   const group = await readGroup(move.region);
+  if (group.desiredCapacity === 0) failIfSwitchedOff(await readGroups());
   const members = stayingInstances(group).filter(({ instanceId }) => move.known.includes(instanceId)).length;
   const wanted = members + 1;
   if (wanted > group.maxSize)

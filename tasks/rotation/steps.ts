@@ -11,7 +11,7 @@ import {
 } from '../aws/group.ts';
 import { audit, readRotation } from '../aws/record.ts';
 import { clampCapacity, stayingIds } from '../cluster/decide/groupInstances.ts';
-import { dismissInstance, dismissMember, readPlannedGroups } from '../cluster/lostInstances.ts';
+import { dismissInstance, dismissMember, failIfSwitchedOff, readPlannedGroups } from '../cluster/lostInstances.ts';
 import { requireResumable } from '../halts/checkRedrive.ts';
 import { renewLease } from '../lock/lease.ts';
 import { readOwnRecord, writeOwnRecord } from '../lock/operationRecord.ts';
@@ -59,6 +59,7 @@ export const beginRotation: Handler<'beginRotation'> = async (input) => {
 export const addInstance: Handler<'addInstance'> = async (input) => {
   await renewLease(input);
   const [record, groups] = await Promise.all([readOwnRecord('rotation', input.token), readGroups()]);
+  failIfSwitchedOff(groups);
   const group = findRotatedGroup(record, groups);
   const wanted = clampCapacity(group, record.desiredCapacity) + 1;
   if (record.current?.leavesFirst) {

@@ -11,8 +11,9 @@ import { hasEnded } from '../aws/executions.ts';
 import { readGroups } from '../aws/group.ts';
 import { audit, readLock, replaceLock } from '../aws/record.ts';
 import { listDeparted } from '../cluster/decide/fullStrength.ts';
+import { areSwitchedOff } from '../cluster/decide/groupInstances.ts';
 import { addStoringFailure, explain, withoutLockAdvice } from '../executions/decide/explainError.ts';
-import { explainSilence, readWaysOut } from '../halts/haltFacts.ts';
+import { explainSilence, explainSwitchOff, readWaysOut } from '../halts/haltFacts.ts';
 import { readInTime } from '../halts/readInTime.ts';
 import { buildLock } from '../lock/decide/lockRules.ts';
 import { lockFactsOf } from '../lock/lockHolder.ts';
@@ -89,7 +90,7 @@ export async function freeLock(before: LockRecord, who: string, why: string): Pr
 
 /** Returns the fault, the cause and the runbook heading for the error that a state machine caught. */
 export const explainFailure: Handler<'explainFailure'> = async ({ failure, halting, isNested, stateInput }) => {
-  const explanation = addStoringFailure(explain(failure), stateInput?.notStored);
+  const explanation = await explainSwitchOff(addStoringFailure(explain(failure), stateInput?.notStored));
   // Maintenance reports the halt of a step whose lock it has freed since.
   if (halting === undefined) return explainSilence({ ...explanation, cause: withoutLockAdvice(explanation.cause) });
   const lock = await readInTime(readLock());
@@ -99,7 +100,7 @@ export const explainFailure: Handler<'explainFailure'> = async ({ failure, halti
     lock?.instances && readInTime(readGroups()),
     lock?.holder === halting && !isOfMaintenance(halting) ? readWaysOut(lock, halting) : undefined,
   ]);
-  const lost = groups ? listDeparted(lock?.instances ?? [], groups) : [];
+  const lost = groups && !areSwitchedOff(groups) ? listDeparted(lock?.instances ?? [], groups) : [];
   return {
     ...withSilence,
     summary: summarizeHalt(halting, explanation, { lock, lost, ways }),

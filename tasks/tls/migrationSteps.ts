@@ -5,6 +5,7 @@ import { environment, memberHealthyTimeoutMs } from '../aws/environment.ts';
 import { readGroups } from '../aws/group.ts';
 import { audit, readBootstrap, readTransport } from '../aws/record.ts';
 import { stayingIds } from '../cluster/decide/groupInstances.ts';
+import { failIfSwitchedOff } from '../cluster/lostInstances.ts';
 import { readSettledFacts, retryTransientProblems, surveyMembers } from '../cluster/queryAgents.ts';
 import { readFacts } from '../cluster/readFacts.ts';
 import { securityCommandId } from '../executions/decide/commandIds.ts';
@@ -87,7 +88,9 @@ export const chooseTransport: Handler<'chooseTransport'> = async (input) => {
   await renewLease(input);
   const record = await readOwnRecord('transport', token);
   const surveys = await retryTransientProblems(async () => {
-    const current = await surveyMembers(stayingIds(await readGroups()), execution);
+    const groups = await readGroups();
+    failIfSwitchedOff(groups);
+    const current = await surveyMembers(stayingIds(groups), execution);
     return { answer: current, passing: current.filter(({ survey }) => survey === null).map(({ problem }) => problem) };
   });
   const silent = surveys.filter(({ survey }) => survey === null);

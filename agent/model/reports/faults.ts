@@ -87,6 +87,11 @@ const table = {
     disposition: 'halt',
     runbook: 'instance-lost',
   },
+  ClusterSwitchedOff: {
+    meaning: 'The cluster was switched off during the operation.',
+    disposition: 'halt',
+    runbook: 'cluster-dormant',
+  },
   NoNewMember: {
     meaning: 'No new member joined the cluster before the deadline.',
     disposition: 'halt',

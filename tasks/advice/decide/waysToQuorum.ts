@@ -1,8 +1,9 @@
 /** The ways back to a quorum while all regions answer. Halts and `status` take them from here. Pure. */
 
 import { blocksJoining } from '#model/record/adoption.ts';
+import { isDormant } from '#model/record/dormant.ts';
 import { isRunning, mayAdviseRecovery } from '#model/rules/assessment.ts';
-import { assessCluster, isStopped, type SeenCluster } from '../../cluster/decide/clusterPicture.ts';
+import { assessCluster, isStopped, isSwitchedOff, type SeenCluster } from '../../cluster/decide/clusterPicture.ts';
 import { buildWait, type WayOut } from './wayOut.ts';
 
 const recovery: WayOut = {
@@ -34,6 +35,27 @@ export function listWaysToRecovery(seen: SeenCluster): readonly WayOut[] {
   if (stopped.length === 0 || !couldBeQuorum((voter) => isRunning(voter) || stopped.includes(voter.id)))
     return [lastResort];
   return [buildWait(`keep every write, start ${stopped.join(', ')} and check again`), lastResort];
+}
+
+/**
+ * Returns the ways for a cluster that is switched off, or starts from its stored data; none for any other.
+ * @param afterwards the ways once it runs again
+ */
+export function listWaysFromSwitchOff(seen: SeenCluster, afterwards: readonly WayOut[] = []): readonly WayOut[] {
+  const isStored = isDormant(seen.dormant ?? null);
+  const later = afterwards.map((way) => ({ ...way, goal: `${way.goal}, once the cluster runs again` }));
+  if (!isSwitchedOff(seen))
+    return isStored
+      ? [buildWait('wait until the cluster has started from its stored data, and check again'), ...later]
+      : [];
+  const switchOn = {
+    ...buildWait('switch the cluster on, raise the desired capacity of its Auto Scaling group and check again'),
+    remark: 'The command for that is in docs/runbook.md#cluster-dormant',
+  };
+  // While an agent answers, the members can still store their data.
+  const isDataSafe = isStored || seen.group.instances.some(({ agent }) => agent !== null);
+  const toRecovery = isDataSafe ? [] : listWaysToRecovery(seen);
+  return [switchOn, ...(toRecovery.length > 0 ? toRecovery : later)];
 }
 
 /** Returns the way for a cluster that is not seen to serve, and that a recovery must not touch. */

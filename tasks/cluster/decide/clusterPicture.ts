@@ -1,6 +1,7 @@
 /** Turns what AWS and the agents report into the members that #model/rules/assessment.ts judges. Pure. */
 
 import { type AdoptionPhase, isMixed } from '#model/record/adoption.ts';
+import type { DormantRecord } from '#model/record/dormant.ts';
 import {
   type Assessment,
   assess,
@@ -66,6 +67,8 @@ export interface SeenCluster {
   /** Its instances stand for the voters if no agent knows those. */
   readonly lock?: { readonly instances?: readonly string[] } | null;
   readonly adoption?: AdoptionPhase | 'none' | undefined;
+  /** Absent: unknown. */
+  readonly dormant?: DormantRecord | null | undefined;
 }
 
 type ListedMembers = NonNullable<Description['member']>['members'];
@@ -87,6 +90,11 @@ export function waitsToJoin(agent: Description | null): boolean {
 
 export function isStopped({ state }: Pick<SeenInstance, 'state'>): boolean {
   return state === 'stopping' || state === 'stopped';
+}
+
+/** Returns whether the groups of all regions were read, and want no members. */
+export function isSwitchedOff({ group, regions, silent }: Pick<SeenCluster, 'group' | 'regions' | 'silent'>): boolean {
+  return group.desired === 0 && silent.length === 0 && regions !== 'unknown';
 }
 
 /** Returns the member list of the quorum; null if no agent has shown that there is one. */

@@ -3,7 +3,13 @@
 import { lockProblems } from '../../lock/decide/lockRules.ts';
 import { describeLinksOfQuorum } from './brokenLinks.ts';
 import { type ClusterFacts, type MemberSurvey, toReports } from './clusterFacts.ts';
-import { capacityProblems, instanceProblems, listStayingInAllGroups } from './groupInstances.ts';
+import {
+  areSwitchedOff,
+  capacityProblems,
+  instanceProblems,
+  listStayingInAllGroups,
+  switchedOffText,
+} from './groupInstances.ts';
 import {
   dataProblems,
   foreignNames,
@@ -40,6 +46,7 @@ export function operationProblems(facts: ClusterFacts, changed: string): Problem
       ...(bootstrap?.createdAt === undefined
         ? ['the cluster is not marked as created: run ClusterBootstrap first']
         : []),
+      ...(areSwitchedOff(facts.groups) ? [`${switchedOffText} (docs/runbook.md#cluster-dormant)`] : []),
       ...lockProblems(facts),
       ...(halted !== null
         ? [`the upgrade that started at ${halted.beganAt} has not ended: end it first, as status advises`]

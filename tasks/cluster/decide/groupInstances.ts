@@ -37,6 +37,14 @@ export function clampCapacity({ minSize, maxSize }: GroupState, capacity: number
   return Math.min(Math.max(capacity, minSize), maxSize);
 }
 
+/** Returns whether no region wants members. They then leave in order, and the last one stores the data. */
+export function areSwitchedOff(groups: readonly Pick<GroupState, 'desiredCapacity'>[]): boolean {
+  return groups.length > 0 && groups.every(({ desiredCapacity }) => desiredCapacity === 0);
+}
+
+export const switchedOffText =
+  'the cluster is switched off: raise the desired capacity of its Auto Scaling group from 0, and then resume the operation or start it again';
+
 /** Returns the groups that do not have their desired number of instances. */
 export function capacityProblems(groups: readonly GroupState[]): readonly string[] {
   return groups.flatMap((group) => {

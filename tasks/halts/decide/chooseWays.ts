@@ -10,9 +10,9 @@ import {
   type Silence,
   type WayOut,
 } from '../../advice/decide/wayOut.ts';
-import { listWaysToRecovery } from '../../advice/decide/waysToQuorum.ts';
+import { listWaysFromSwitchOff, listWaysToRecovery } from '../../advice/decide/waysToQuorum.ts';
 import { buildWaitForRegions, isRecoveryRefused, listWaysOfSilence } from '../../advice/decide/waysWithoutRegion.ts';
-import { assessCluster, type SeenCluster, toSeenCluster } from '../../cluster/decide/clusterPicture.ts';
+import { assessCluster, isSwitchedOff, type SeenCluster, toSeenCluster } from '../../cluster/decide/clusterPicture.ts';
 import { listWaysOfRecovery, planRecoveryAgain } from '../../recovery/decide/waysOfRecovery.ts';
 import { isUnfinished } from '../../regions/decide/regionChange.ts';
 import { placeMembers } from '../../regions/decide/regionLayout.ts';
@@ -51,6 +51,10 @@ function withUnlockForReturn(ways: readonly WayOut[], { lock, returnsTo }: HaltF
 function listWaysOfHolder(facts: HaltFacts, seen: SeenCluster): readonly WayOut[] {
   const { purpose = '' } = facts.lock;
   const own = waysByMachine[purpose]?.(facts) ?? [buildUnlock('release the lock')];
+  // Only `facts.seen` has the capacity. A recovery stores data itself, so that alone is no sign of a switch-off.
+  const mayBeOff = facts.seen !== undefined && (purpose !== 'RecoverCluster' || isSwitchedOff(seen));
+  const fromSwitchOff = mayBeOff ? listWaysFromSwitchOff(seen, own.slice(0, 1)) : [];
+  if (fromSwitchOff.length > 0) return fromSwitchOff;
   const { judgeRecovery, voters } = assessCluster(seen);
   // A recovery cannot stop the voters that it does not reach, and would leave two clusters.
   const safe = judgeRecovery() === 'unsafe' ? own.filter(({ kind }) => kind !== 'recover') : own;

@@ -170,7 +170,9 @@ export function planRestoration(
 ): Restoration {
   const resume = record.suspended.filter((process) => group.suspendedProcesses.includes(process));
   const wanted = clampCapacity(group, record.desiredCapacity);
-  if (group.desiredCapacity === wanted) return { resume, terminate: null, desiredCapacity: null };
+  // No rotation sets the capacity to 0: an operator has switched the cluster off.
+  if (group.desiredCapacity === wanted || group.desiredCapacity === 0)
+    return { resume, terminate: null, desiredCapacity: null };
   const surplus = group.desiredCapacity === wanted + 1 ? findSurplusInstance(record, group, joined) : null;
   return { resume, terminate: surplus, desiredCapacity: wanted };
 }

@@ -4,6 +4,7 @@ import { isOfHolder } from '#model/record/lockHolder.ts';
 import type { UpgradeRecord } from '#model/record/record.ts';
 import { compareVersions, isOlderMinor } from '#model/versions/versions.ts';
 import { buildResumeInput, type HaltFacts, type WayOut } from '../../advice/decide/wayOut.ts';
+import { isSwitchedOff } from '../../cluster/decide/clusterPicture.ts';
 import { listVoters } from '../../cluster/decide/memberReports.ts';
 import { rebalancingWarning } from './hop.ts';
 import { buildReturn, findCrashingPatch, isLikelyCause } from './revival.ts';
@@ -104,9 +105,10 @@ function buildAbandonment({ reports }: HaltFacts): WayOut {
 }
 
 /** etcd admits no member during a downgrade, and its steps need all members. */
-function keepsSuccessorWaiting({ current }: UpgradeRecord, { reports }: HaltFacts): boolean {
+function keepsSuccessorWaiting({ current }: UpgradeRecord, { reports, seen }: HaltFacts): boolean {
   if (current === undefined || !isOlderMinor(current.to, current.from)) return false;
   return (
+    (seen !== undefined && isSwitchedOff(seen)) ||
     listVoters(reports).some((name) => reports.every(({ instanceId }) => instanceId !== name)) ||
     selectMembers(reports).length < reports.length ||
     reports.some(({ description }) => description?.phase === 'joining')
@@ -115,8 +117,9 @@ function keepsSuccessorWaiting({ current }: UpgradeRecord, { reports }: HaltFact
 
 function abandonDowngrade({ to, current }: UpgradeRecord, { reports }: HaltFacts): WayOut {
   const running = reports.filter(({ description }) => description?.member);
-  const remark = running.every((report) => getRelease(report) === to)
+  const isFinished = running.length > 0 && running.every((report) => getRelease(report) === to);
+  const remark = isFinished
     ? `That finishes it, since all other members run etcd ${to}`
     : `That cancels it: start ${current?.back ? 'an upgrade' : 'the downgrade'} to etcd ${to} again after the new member has joined`;
-  return abandonTo('admit the successor of a lost member, which cannot join during a downgrade', remark);
+  return abandonTo('admit a new member, which cannot join during a downgrade', remark);
 }

@@ -2,14 +2,22 @@
 
 import { regionOfZone } from '#model/rules/regions.ts';
 import { replacesLostMembers } from '../../../../tasks/advice/decide/haltSummary.ts';
+import { isSwitchedOff } from '../../../../tasks/cluster/decide/clusterPicture.ts';
 import { describeLost, mayPlanAgain } from '../../../../tasks/cluster/decide/fullStrength.ts';
 import { isSuccessorState } from '../../../../workflows/states/stateNames.ts';
 import type { StatusFacts, Warning } from '../facts.ts';
 
-type LossFacts = Pick<StatusFacts, 'lock' | 'group' | 'silent'>;
+type LossFacts = Pick<StatusFacts, 'lock' | 'group' | 'silent' | 'regions' | 'dormant'>;
+
+/** Returns whether the members leave in order, or have done so since the operation took the lock. */
+function wasSwitchedOff(facts: LossFacts): boolean {
+  const { lock, dormant } = facts;
+  return isSwitchedOff(facts) || Date.parse(dormant?.data.storedAt ?? '') > Date.parse(lock?.takenAt ?? '');
+}
 
 /** Returns the instances that the operation or the members count on, and that their groups no longer keep. */
 export function listLost(facts: LossFacts): readonly string[] {
+  if (wasSwitchedOff(facts)) return [];
   const { lock, group } = facts;
   const agents = group.instances.flatMap(({ agent }) => agent ?? []);
   const foreign = agents.flatMap(({ foreignMembers = [] }) => foreignMembers.map(({ name }) => name));
@@ -45,7 +53,7 @@ export function describeLossUnderClosedLock(facts: LossFacts): string | null {
 /** Returns a warning while a running operation has lost an instance, or waits for a silent one. */
 export function warnOfLoss(facts: StatusFacts): readonly Warning[] {
   const { lock, holderEnded, group, activity } = facts;
-  if (lock?.instances === undefined || holderEnded || group.instances.length === 0) return [];
+  if (lock?.instances === undefined || holderEnded || group.instances.length === 0 || isSwitchedOff(facts)) return [];
   const lost = listLost(facts);
   if (lost.length === 0 && !isSuccessorState(activity?.state ?? '')) return [];
   const page = 'docs/runbook.md#instance-lost';

@@ -5,18 +5,20 @@ import { buildWait, type WayOut } from '../../../../tasks/advice/decide/wayOut.t
 import {
   buildWaitForQuorum,
   isWithoutOwnQuorum,
+  listWaysFromSwitchOff,
   listWaysToRecovery,
 } from '../../../../tasks/advice/decide/waysToQuorum.ts';
 import { buildWaitForRegions, listWaysOfSilence } from '../../../../tasks/advice/decide/waysWithoutRegion.ts';
-import { assessCluster } from '../../../../tasks/cluster/decide/clusterPicture.ts';
+import { assessCluster, isSwitchedOff } from '../../../../tasks/cluster/decide/clusterPicture.ts';
 import { adviseToStop } from '../../../../tasks/lock/decide/lockRules.ts';
 import { isUnread, type StatusFacts } from '../facts.ts';
 import { listCompletions } from './lostRegions.ts';
 
 /** Returns at least one way for a cluster that should serve, and is not seen to. */
 export function listWaysWithoutHalt(facts: StatusFacts): readonly WayOut[] {
-  const ways = listWaysWithFreeLock(facts);
   const { lock } = facts;
+  const isOffUnderLock = lock?.holder !== undefined && isSwitchedOff(facts);
+  const ways = isOffUnderLock ? listWaysFromSwitchOff(facts) : listWaysWithFreeLock(facts);
   if (lock?.holder === undefined || ways.length === 0) return ways;
   const remark = adviseToStop(lock);
   const { judgeRecovery, voters } = assessCluster(facts);

@@ -1,0 +1,3 @@
+import { testInSimulation } from '../inSimulation.ts';
+
+await testInSimulation('simulation/losses/switchedOffCases.ts');
