@@ -19,7 +19,7 @@ export const releaseOfTwoThree = process.env.ETCD_2_3 || '2.3.8';
 const everyday = ['2.3.8', '3.4.15', '3.5.31', latestPatch('3.5'), newest];
 /** The defaults of earlier commits. The etcdutl of 3.5.36 also raises the revisions of older data. */
 const formerDefaults = ['3.5.36', '3.6.17'];
-const others = ['2.0.0', '2.0.5', '2.1.1', '3.6.0', releaseOfTwoThree, ...formerDefaults, ...ladder];
+const others = ['2.0.0', '2.0.5', '2.1.1', '3.5.16', '3.6.0', releaseOfTwoThree, ...formerDefaults, ...ladder];
 
 /** The releases of this run; `npm run test:all` also has the others. */
 export const etcdVersions: readonly string[] =

@@ -14,6 +14,8 @@ export interface TrafficOptions {
   readonly everyMs?: number;
   /** Of the keys. A second run on one cluster needs its own, or the keys of the first would hide a loss. */
   readonly prefix?: string;
+  /** Default: by the JSON gateway, which rejects this process's certificate while auth is on. */
+  readonly put?: typeof write;
 }
 
 export interface TrafficResult {
@@ -39,6 +41,7 @@ export function startTraffic({
   addresses = () => addressesOf(cluster),
   everyMs = 50,
   prefix = 'traffic',
+  put = write,
 }: TrafficOptions): Traffic {
   const acknowledged: string[] = [];
   const failed: string[] = [];
@@ -51,7 +54,7 @@ export function startTraffic({
         const all = await addresses();
         const address = all[(first + attempt) % all.length];
         if (address === undefined) throw new Error('there is no member');
-        await write(address, etcd, key, key, attemptMs);
+        await put(address, etcd, key, key, attemptMs);
         acknowledged.push(key);
         return;
       } catch (error) {
