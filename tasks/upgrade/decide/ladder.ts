@@ -6,7 +6,7 @@
  * stops before the hop (`planPreparingStops`), and into the checks that workflows/upgradeHop.ts runs (`buildHop`).
  */
 import { chooseLadderSnapshotCount, getHopFacts, nextMinor, type Sourced, whyKnownBad } from '#model/versions/hops.ts';
-import { getMinorFacts } from '#model/versions/minors.ts';
+import { getMinorFacts, latestPatch } from '#model/versions/minors.ts';
 import {
   compareVersions,
   findHighestVersion,
@@ -127,7 +127,7 @@ function planV2Stops(
   return v2Keys === null ? ['open', 'delete'] : [];
 }
 
-function listRefusedGates({ authEnabled, v2Keys, deletesV2Keys }: LadderFacts, into: Minor): string[] {
+function listRefusedGates({ authEnabled, v2Keys, deletesV2Keys, versions }: LadderFacts, into: Minor): string[] {
   const { authOff, emptyV2Store } = getHopFacts(into);
   const refusals: string[] = [];
   if (emptyV2Store !== undefined && v2Keys !== null && v2Keys.length > 0 && !deletesV2Keys)
@@ -137,7 +137,7 @@ function listRefusedGates({ authEnabled, v2Keys, deletesV2Keys }: LadderFacts, i
   if (authOff === undefined || !authEnabled) return refusals;
   return [
     ...refusals,
-    `etcd authentication is enabled, but ${authOff.reason} (${authOff.source}): disable it for the upgrade (etcdctl auth disable), and enable it afterwards`,
+    `etcd authentication is enabled, but ${authOff.reason} (${authOff.source}): disable it for the upgrade (etcdctl auth disable), and enable it afterwards${advisePatchBeforeAuthOff(versions)}`,
   ];
 }
 
@@ -178,4 +178,10 @@ function listGates(facts: LadderFacts, from: string, into: Minor): Gate[] {
 function patchGate({ versions }: LadderFacts, from: string, { value, reason, source }: Sourced<string>): Gate {
   const state = versions.every((version) => compareVersions(version, value) >= 0) ? 'met' : 'planned';
   return { gate: 'leastPatch', state, reason: `every member runs ${value} or later: ${reason} (here ${from})`, source };
+}
+
+/** Before 3.4.28, a member rejects the token that a client got while auth was on, also when its watch reconnects. */
+function advisePatchBeforeAuthOff(versions: readonly string[]): string {
+  if (versions.some((version) => compareVersions(version, '3.4.28') >= 0)) return '';
+  return `. If clients log in with a password, upgrade to ${latestPatch('3.4')} before you disable it: otherwise their watches can end (etcd pull request 13577)`;
 }

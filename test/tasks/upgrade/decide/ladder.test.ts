@@ -86,6 +86,15 @@ describe('the upgrade path', () => {
     expect(path(three('3.2.26'), '3.3.27', { authEnabled: true })).toEqual(['patch 3.2.32', 'minor 3.3.27']);
   });
 
+  test('advises a patch before auth is disabled only if the members would then end watches', () => {
+    const advise = (...versions: string[]) => refusal(versions, '3.5.36', { authEnabled: true });
+    const patch = latestPatch('3.4');
+    for (const version of ['3.3.27', '3.4.27']) expect(advise(...three(version))).toContain(patch);
+    expect(advise(...three('3.4.28'))).not.toContain(patch);
+    expect(advise('3.4.27', '3.4.27', '3.5.36')).not.toContain(patch);
+    expect(path(three('3.4.27'), patch, { authEnabled: true })).toEqual([`patch ${patch}`]);
+  });
+
   test('is refused into 3.5 while auth is on', () => {
     expect(refusal(three('3.4.45'), '3.5.36', { authEnabled: true })).toMatch(
       /etcd authentication is enabled.*11943.*etcdctl auth disable/,
