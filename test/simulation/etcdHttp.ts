@@ -10,7 +10,7 @@ import { databaseOf } from './etcdDatabase.ts';
 import type { EtcdDisk } from './etcdDisk.ts';
 import { runs } from './etcdNode.ts';
 import { Refused } from './etcdRequests.ts';
-import type { V2Answer } from './etcdV2.ts';
+import { readThroughLog, type V2Answer } from './etcdV2.ts';
 import type { SimulatedProcess } from './node/machine.ts';
 import { httpServer } from './node/messages.ts';
 import { epochMs } from './timeline.ts';
@@ -51,6 +51,7 @@ export function clientServer(
   const prefixes = [gatewayPrefix(version), olderGateways[parseMinor(version) as keyof typeof olderGateways]];
 
   const syncs = { fast: 0, slow: 0, all: 0 };
+  const v2Counts = { requests: 0, watches: 0 };
 
   function listPeerLines(): readonly string[] {
     const { etcd } = world;
@@ -77,8 +78,21 @@ export function clientServer(
     });
     const lines = buckets.map(([le, count]) => `etcd_disk_wal_fsync_duration_seconds_bucket{le="${le}"} ${count}\n`);
     lines.push(`etcd_debugging_mvcc_compact_revision ${cluster.v3Store.compacted}\n`);
+    lines.push(`etcd_debugging_store_watchers 0\netcd_debugging_store_watch_requests_total ${v2Counts.watches}\n`);
+    // The model does not count by method. An adoption ignores this one.
+    lines.push(`etcd_http_received_total{method="HEAD"} ${v2Counts.requests}\n`);
     if (compareVersions(version, '3.4.0') >= 0) lines.push(...listPeerLines());
     return `process_start_time_seconds ${secondsAt(node.startedAtMs)}\n${lines.join('')}`;
+  }
+
+  async function checkHealth(): Promise<string> {
+    await (servesV2 ? readThroughLog(requests, disk) : requests.quorum(node));
+    return JSON.stringify({ health: 'true' });
+  }
+
+  function answerV2(method: string, url: URL, body: string): Promise<V2Answer> {
+    if (url.pathname.startsWith('/v2/keys')) v2Counts[url.searchParams.has('wait') ? 'watches' : 'requests']++;
+    return v2(disk, { method, url, body });
   }
 
   async function answer(method: string, url: URL, body: string): Promise<V2Answer | string> {
@@ -87,7 +101,8 @@ export function clientServer(
     await disturbRead(cluster, disk, path);
     if (path === '/version') return versionBody(version, requests.clusterVersion);
     if (path === '/metrics') return metrics();
-    if (path.startsWith('/v2/') && servesV2) return v2(disk, { method, url, body });
+    if (path === '/health') return checkHealth();
+    if (path.startsWith('/v2/') && servesV2) return answerV2(method, url, body);
     const prefix = prefixes.find((one) => one && path.startsWith(`${one}/`));
     if (!prefix) return { status: 404 };
     const called = path.slice(prefix.length);

@@ -6,6 +6,7 @@ import { changeTypes } from '#storage/rewrite/soleMember.ts';
 import { message } from '../protobuf.ts';
 import type { EtcdDisk } from './etcdDisk.ts';
 import { type Entry, type EtcdNode, runs, type Store } from './etcdNode.ts';
+import { endEtcd } from './etcdProcess.ts';
 import type { Change, ConfigMember } from './etcdRules.ts';
 import { crawlingSyncMs, delayMs, overloadMs, slowSyncMs } from './weather.ts';
 import type { EtcdWorld } from './world.ts';
@@ -16,6 +17,13 @@ export function changeEntry(id: string, change: Change): Buffer {
   const type = change.kind === 'add' || change.kind === 'promote' ? add : change.kind;
   const context = 'peerUrl' in change ? Buffer.from(JSON.stringify({ peerURLs: [change.peerUrl] })) : null;
   return message([0, changeTypes[type], BigInt(`0x${id}`), context]);
+}
+
+export const v2Panic = 'panic: detected disallowed v2 WAL for stage --v2-deprecation=write-only';
+
+/** Returns the last output of an etcd that cannot apply these entries; null if it can (etcdserver: v2ToV3Request). */
+function applyFault(version: string, entries: readonly Entry[]): string | null {
+  return entries.some(({ store }) => store === 'v2') && compareVersions(version, '3.6.0') >= 0 ? v2Panic : null;
 }
 
 /** etcd rejects a request. */
@@ -76,7 +84,13 @@ export function createRequests(
 
   function commit(store: Store, data: Buffer = Buffer.alloc(0), type = 0): void {
     entries.push({ by: diskOf(etcd.leader)?.version ?? null, store, data, type });
-    for (const disk of disks.values()) if (runs(disk.node) && etcd.inSync(disk.node)) disk.write(entries);
+    const current = [...disks.values()].filter(({ node }) => runs(node) && etcd.inSync(node));
+    for (const disk of current) {
+      const applied = entries.slice(disk.last);
+      disk.write(entries);
+      const panic = applyFault(disk.version, applied);
+      if (panic !== null) endEtcd(world, disk.node, 'exit 2', panic);
+    }
   }
 
   /** The version changes only while the leader reaches every member (etcd: decideClusterVersion). */

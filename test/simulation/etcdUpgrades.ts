@@ -3,7 +3,7 @@ import { previousMinor } from '#model/versions/hops.ts';
 import { compareVersions, parseMinor, toClusterVersion } from '#model/versions/versions.ts';
 import type { EtcdDisk } from './etcdDisk.ts';
 import type { Entry } from './etcdNode.ts';
-import type { EtcdRequests } from './etcdRequests.ts';
+import { type EtcdRequests, v2Panic } from './etcdRequests.ts';
 
 type Versions = Pick<EtcdRequests, 'clusterVersion' | 'downgrade'>;
 
@@ -41,8 +41,7 @@ export function dataFault(version: string, disk: EtcdDisk, { entries, clusterVer
   if (ran('3.0.0') && !from('3.0.0')) return 'experimental-v3demo cannot be disabled once it is enabled';
   if (from('3.1.0') && disk.snapshotAt > disk.databaseAt)
     return 'panic: recovering backend from snapshot error: failed to find database snapshot file';
-  if (from('3.6.0') && hasV2Keys(disk, entries))
-    return 'panic: detected disallowed v2 WAL for stage --v2-deprecation=write-only';
+  if (from('3.6.0') && hasV2Keys(disk, entries)) return v2Panic;
   // Stricter than etcd 3.7.4, which can read some of these entries (measured).
   if (from('3.7.0') && replays(disk, entries, '3.6.0'))
     return 'panic: unmarshal should never fail (proto: cannot parse invalid wire-format data)';

@@ -20,6 +20,12 @@ export interface V2Answer {
 
 export type V2Api = (disk: EtcdDisk, request: V2Request) => Promise<V2Answer>;
 
+/** A quorum read is an entry of the log too (etcdserver: QGET). Older clusters leave it out, to keep the log short. */
+export async function readThroughLog(requests: EtcdRequests, { node, version }: EtcdDisk): Promise<void> {
+  await requests.quorum(node);
+  if (compareVersions(version, '3.5.0') >= 0) requests.commit('v2');
+}
+
 export function createV2Api(requests: EtcdRequests, store: V2Store, timeline: Timeline): V2Api {
   /** By member and process. */
   const lastLeaders = new Map<string, string>();
@@ -35,7 +41,8 @@ export function createV2Api(requests: EtcdRequests, store: V2Store, timeline: Ti
     const path = keyOf(url);
     const reads = method === 'GET' || method === 'HEAD';
     // Without `quorum`, a member answers alone.
-    if (!reads || url.searchParams.get('quorum') === 'true') await requests.quorum(disk.node);
+    if (!reads) await requests.quorum(disk.node);
+    else if (url.searchParams.get('quorum') === 'true') await readThroughLog(requests, disk);
     const found = store.read(path, url.searchParams.get('recursive') === 'true');
     const form = Object.fromEntries(new URLSearchParams(`${url.searchParams}&${body}`));
     const { value = '', ttl } = form;
@@ -49,6 +56,12 @@ export function createV2Api(requests: EtcdRequests, store: V2Store, timeline: Ti
     if (found === null) return { status: 404, body: { errorCode: 100, message: 'Key not found', cause: path } };
     const headers = { 'x-raft-index': String(disk.firstIndex + disk.last), 'x-raft-term': '1' };
     return { status: 200, headers, body: { action: reads ? 'get' : 'delete', node: found } };
+  }
+
+  /** Unlike etcd, it does not wait for an event that has not happened. */
+  function readEvent(modifiedIndex: number): V2Answer {
+    const key = store.changedAt(modifiedIndex);
+    return key === undefined ? { status: 408 } : { status: 200, body: { node: { key, modifiedIndex } } };
   }
 
   function put(key: string, value: string, isNew: boolean): V2Answer {
@@ -81,7 +94,8 @@ export function createV2Api(requests: EtcdRequests, store: V2Store, timeline: Ti
   }
 
   async function answer(disk: EtcdDisk, request: V2Request): Promise<V2Answer> {
-    const { pathname } = request.url;
+    const { pathname, searchParams } = request.url;
+    if (searchParams.has('waitIndex')) return readEvent(Number(searchParams.get('waitIndex')));
     if (pathname.startsWith('/v2/keys')) return keys(disk, request);
     if (pathname.startsWith('/v2/members')) return members(disk, request);
     if (pathname === '/v2/stats/self') return statistics(disk);
@@ -95,7 +109,10 @@ export function createV2Api(requests: EtcdRequests, store: V2Store, timeline: Ti
       if (!(error instanceof Refused)) throw error;
       return { status: statusOf(error.message), body: { message: error.message } } as V2Answer;
     });
-    return { ...answered, headers: { ...headers, 'x-etcd-cluster-id': requests.clusterId() } };
+    return {
+      ...answered,
+      headers: { ...headers, 'x-etcd-cluster-id': requests.clusterId(), 'x-etcd-index': String(store.index) },
+    };
   };
 }
 

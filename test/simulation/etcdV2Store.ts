@@ -10,6 +10,10 @@ export interface V2Store {
   /** Deletes a key, or a folder with its content. Returns false if there is none. */
   remove(path: string): boolean;
   readonly isEmpty: boolean;
+  /** Number of changes so far. */
+  readonly index: number;
+  /** Returns the key of the change with this index. */
+  changedAt(index: number): string | undefined;
   /** As a raft snapshot contains it (etcd: v2store, Save). */
   saved(): string;
 }
@@ -23,6 +27,7 @@ export interface V2Node {
 
 export function createV2Store(): V2Store {
   const values = new Map<string, string>();
+  const changes: string[] = [];
 
   function read(path: string, recursive: boolean): V2Node | null {
     const value = values.get(path);
@@ -41,10 +46,18 @@ export function createV2Store(): V2Store {
 
   return {
     read,
-    write: (path, value) => void values.set(path, value),
+    write(path, value) {
+      values.set(path, value);
+      changes.push(path);
+    },
+    changedAt: (index) => changes[index - 1],
+    get index() {
+      return changes.length;
+    },
     remove(path) {
       const gone = [...values.keys()].filter((key) => key === path || key.startsWith(`${path}/`));
       for (const key of gone) values.delete(key);
+      if (gone.length > 0) changes.push(path);
       return gone.length > 0;
     },
     get isEmpty() {
