@@ -2,7 +2,8 @@
  * UpgradeHop upgrades every member to the next release, one by one, under the lock that RollingUpgrade holds.
  *
  *   Started by an operation? [parts/request.ts]
- *     yes -> Store the release -> Install the release on every member -> Back up the cluster -> Successors to prepare?
+ *     yes -> Store the release -> Install the release on every member -> Back up the cluster
+ *       -> Look for v2 clients? [parts/watchV2Clients.ts] ... Successors to prepare?
  *   Successors to prepare?
  *     no -> Prepare the data?
  *     yes -> Prepare the successors one by one
@@ -74,6 +75,7 @@ import { catchFailures, caught, explainHalt, failNested } from './parts/failures
 import type { LockHolderPaths } from './parts/memberWaits.ts';
 import { countMostReplacements, longestReplacementSeconds, replaceInstancesInLoop } from './parts/replaceInstances.ts';
 import { requireCallersLock } from './parts/request.ts';
+import { afterV2Watch } from './parts/watchV2Clients.ts';
 import { otherwiseMeans, yes } from './states/choices.ts';
 import { longestBriefly, lostCallback, unreachableBriefly } from './states/retryPolicies.ts';
 import { stateNames, upgradeMemberState } from './states/stateNames.ts';
@@ -101,7 +103,7 @@ export function upgradeHop(
   const beforeMembers = { when: 'before the members', holder, props, beforeMembers: { explain } };
   const prepared = installRelease(hop)
     .next(backUp(hop))
-    .next(afterBakeTime(machine, beforeMembers, prepareSuccessors(hop)))
+    .next(afterBakeTime(machine, beforeMembers, afterV2Watch(hop, prepareSuccessors(hop))))
     .next(prepareData(hop));
   const ready = strategy === 'replace' ? prepared.next(replaceAllInstances(hop)) : prepared;
   const steps = ready.next(upgradeMembers(hop)).next(finishHop(hop));

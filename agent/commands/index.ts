@@ -44,6 +44,7 @@ import { storeMemberData } from './storeMemberData.ts';
 import { survey } from './survey.ts';
 import { surveyOldCluster } from './surveyOldCluster.ts';
 import { upgradeMember } from './upgradeMember.ts';
+import { countV2Requests, listChangedV2Keys } from './v2Clients.ts';
 import { checkV2Store, deleteV2Keys } from './v2Store.ts';
 
 export interface CommandsOptions {
@@ -169,6 +170,8 @@ export function createCommands(options: CommandsOptions): CommandReceiver {
       prepareDowngrade: (asked) => prepareDowngrade(asked, upgrade),
       awaitClusterVersion: (asked) => awaitClusterVersion(asked, upgrade),
       backUp: (asked) => backUp(asked, upgrade),
+      countV2Requests: () => countV2Requests(upgrade),
+      listChangedV2Keys: (asked) => listChangedV2Keys(asked, upgrade),
       checkV2Store: () => checkV2Store(upgrade),
       deleteV2Keys: () => deleteV2Keys(upgrade),
       takeRaftSnapshot: (asked) => takeRaftSnapshot(asked, upgrade),

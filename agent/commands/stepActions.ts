@@ -25,6 +25,8 @@ const mostFailedSwaps = 3;
 export interface StepInput extends Start {
   /** Time to become healthy, in milliseconds. The time for reading its data is added. */
   readonly timeoutMs: number;
+  /** Whether the v2 keys are deleted right before etcd stops. */
+  readonly deletesV2Keys?: boolean;
 }
 
 export interface StepProgress extends RestartProgress {

@@ -32,6 +32,7 @@ import {
   swap,
   undrainMember,
 } from './stepActions.ts';
+import { deleteV2Keys } from './v2Store.ts';
 
 /**
  * @throws Fault `UnsafeToStop` if the other members were not healthy in time (nothing was changed); `MemberNotUpgraded`
@@ -188,7 +189,10 @@ async function swapInTurn(
     purpose: 'upgrade',
     next,
     drainUntilMs,
-    restart: () => swap(input, binary, progress, context),
+    async restart() {
+      await deleteLateV2Keys(input, context);
+      await swap(input, binary, progress, context);
+    },
     awaitHealthy: (deadlineMs: number) => awaitOwnHealth(input, deadlineMs, progress, context),
   };
   const reason = await restartMember(restart, progress, context);
@@ -202,6 +206,13 @@ async function writeV3KeyIfNeeded({ version }: StepInput, context: CommandContex
   if (minor === null || !isOlderMinor(runs, version) || getHopFacts(minor).v3Key === undefined) return;
   if (judge(await context.observe(), { version: runs }).verdict !== 'healthy') return;
   await context.writeOwnKey();
+}
+
+/** A client that still writes creates its keys again, until the last member has stopped serving the v2 API. */
+async function deleteLateV2Keys({ deletesV2Keys }: StepInput, context: CommandContext): Promise<void> {
+  const spec = context.disk.member();
+  if (!deletesV2Keys || spec?.v2Api !== true) return;
+  if (judge(await context.observe(), { version: spec.version }).verdict === 'healthy') await deleteV2Keys(context);
 }
 
 function toRestartStep(decision: StepDecision, stop: StopRequest): RestartStep {

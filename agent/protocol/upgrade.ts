@@ -1,5 +1,7 @@
 /** The commands of an upgrade, their inputs and results. */
 
+import * as v from 'valibot';
+import type { V2Counts } from '#model/reports/v2Use.ts';
 import { boolean, type Declarations, matching, release, returns, timeoutMs, whole } from './declaration.ts';
 import type { Description } from './description.ts';
 import type { MemberSecurity } from './security.ts';
@@ -10,6 +12,8 @@ const versionWait = {
   /** Milliseconds before the command fails with `ClusterVersionNotReached`. */
   timeoutMs,
 };
+
+const storeIndex = whole(0, Number.MAX_SAFE_INTEGER);
 
 export const upgradeCommands = {
   /** Collects what an upgrade has to know about this member. */
@@ -33,6 +37,8 @@ export const upgradeCommands = {
       snapshotCount: whole(0, 1_000_000),
       /** Whether the v2 API is enabled where that is not the default: 3.4 and 3.5. */
       v2Api: boolean,
+      /** Deletes the v2 keys once more, right before etcd stops. Absent: no key is deleted. */
+      deletesV2Keys: v.exactOptional(boolean),
       /** Time to become healthy, in milliseconds. The time for reading its data is added. */
       timeoutMs,
     },
@@ -52,6 +58,14 @@ export const upgradeCommands = {
       timeoutMs,
     },
     result: returns<BackedUp>(),
+  },
+  /** Returns etcd's counters of the v2 API; null if this member does not serve that API. */
+  countV2Requests: { input: {}, result: returns<{ readonly counts: V2Counts | null }>(), onlyReads: true },
+  /** Returns the first v2 keys that have changed between two indexes of the v2 store. */
+  listChangedV2Keys: {
+    input: { afterIndex: storeIndex, lastIndex: storeIndex },
+    result: returns<{ readonly keys: readonly string[] }>(),
+    onlyReads: true,
   },
   /** Deletes every key of the v2 store, through this member. */
   deleteV2Keys: { input: {}, result: returns<{ readonly deleted: readonly string[] }>(), needsLock: true },

@@ -50,6 +50,7 @@ const requirements: Readonly<Record<keyof HopFacts, (value: string | true) => st
   authOff: () => '**Auth must be off.**',
   raftSnapshot: () => 'Each member first takes a raft snapshot.',
   v3Key: () => 'A key of the v3 API is written first.',
+  v2ApiOff: () => 'The members first restart without [the v2 API](#the-v2-api), if they serve it.',
   emptyV2Store: () => '**The v2 API must have no keys.**',
   swapOnly: () => 'A new member joins with the old minor, and is then upgraded in place.',
   noWayBack: () => 'A rollback replaces the upgraded instances.',

@@ -110,7 +110,7 @@ interface Answer<Result> {
   readonly isRegionSilent?: true;
 }
 
-type Question = 'describe' | 'survey' | 'surveyOldCluster';
+type Question = 'describe' | 'survey' | 'countV2Requests' | 'surveyOldCluster';
 
 /** Returns one answer for each instance, also if its agent does not answer. */
 export function queryEach<Name extends Question>(
@@ -154,6 +154,8 @@ export async function queryAgent<Name extends keyof typeof timeoutProblems>(
 const timeoutProblems = {
   describe: 'it did not report its state in time',
   survey: 'it did not answer in time',
+  countV2Requests: 'it did not answer in time',
+  listChangedV2Keys: 'it did not answer in time',
   surveyOldCluster: 'the old members did not answer in time',
   measureOldValues: 'an old member did not answer in time',
 } as const;

@@ -34,7 +34,7 @@ export const handler: Handler<'chooseHop'> = async (input) => {
   const record = await readOwnRecord('upgrade', token);
   const isBack = request.action === 'rollBack' && record.current === undefined;
   // The first plan has chosen the release. A target such as `latest` can mean another one by now.
-  const resolved = { ...request, to: record.to, action: isBack ? 'resume' : request.action };
+  const resolved = { ...request, to: record.to, action: isBack ? 'resume' : request.action, named: [] };
   const facts = await readFactsForHop(input, resolved, lock, record);
   const withReleases = await addObtainableReleases(facts, resolved);
   const planned = planUpgrade(withReleases, resolved, environment('CLUSTER'));

@@ -13,6 +13,7 @@ import { warnOfClients } from '../steps/warnOfClients.ts';
 import { checkAlarms, checkAlarmsAndStrength } from './alarmGate.ts';
 import { handler as chooseHop } from './chooseHop.ts';
 import { summarizePlan } from './decide/summaries.ts';
+import { checkAndChooseInstance } from './hopConditions.ts';
 import { findCrashesOrLoss } from './laterCrashes.ts';
 import * as memberCommands from './memberCommands.ts';
 import { allowJoiningAs, restoreGroup, stopJoining } from './membership.ts';
@@ -26,6 +27,7 @@ import {
   finishUpgrade,
   recordHop,
 } from './steps.ts';
+import { watchV2Clients } from './v2Clients.ts';
 
 const planWithSummary: Handler<'planUpgrade'> = async (input) => {
   const plan = await warnOfClients(planUpgrade, ({ order }) => order.map(({ member }) => member))(input);
@@ -48,6 +50,8 @@ const tasks: HandlersOf<'upgrade'> = {
   chooseHop,
   awaitHealthyCluster,
   chooseMember,
+  chooseInstance: checkAndChooseInstance,
+  watchV2Clients,
   checkAlarms,
   findLoss: findCrashesOrLoss,
   checkStrength: checkAlarmsAndStrength,

@@ -19,8 +19,11 @@ export const installRelease: Handler<'installRelease'> = async (task) =>
 
 /** Changes to the hop's release and waits until the member is healthy again. */
 export const upgradeMember: Handler<'upgradeMember'> = async (task) => {
-  const { to: version, snapshotCount, v2Api } = task.hop;
-  return send(task, 'upgradeMember', { version, snapshotCount, v2Api, timeoutMs: memberHealthyTimeoutMs() });
+  const { to: version, snapshotCount, v2Api, deletesV2Keys, watchesV2Clients } = task.hop;
+  // A hop that watches the clients halts for a new key instead.
+  const lateKeys = deletesV2Keys && !watchesV2Clients && { deletesV2Keys };
+  const timeoutMs = memberHealthyTimeoutMs();
+  return send(task, 'upgradeMember', { version, snapshotCount, v2Api, ...lateKeys, timeoutMs });
 };
 
 /** Uploads a backup to the cluster's bucket. */

@@ -3,6 +3,7 @@ import { fallBackTo } from '../../agent/host/errors.ts';
 import { readHasRevocations } from '../aws/authorityRecord.ts';
 import { environment } from '../aws/environment.ts';
 import { readBackup, readMaintenance, readSettings, readUpgrade } from '../aws/record.ts';
+import { stayingIds } from '../cluster/decide/groupInstances.ts';
 import { readSettledFacts } from '../cluster/queryAgents.ts';
 import { readFacts } from '../cluster/readFacts.ts';
 import { isOwnStep } from '../executions/decide/executionNames.ts';
@@ -16,10 +17,12 @@ import { upgradeProblems } from './decide/upgradeFacts.ts';
 import { planAbandonment, planUpgrade } from './decide/upgradePlan.ts';
 import { addObtainableReleases } from './obtainableReleases.ts';
 import type { UpgradePlan } from './tasks.ts';
+import { refuseV2Clients } from './v2Clients.ts';
 
 /**
  * Checks whether the cluster can be upgraded now, and returns the plan.
- * @throws Fault `PreflightFailed` with all reasons, or `UpgradeNotPossible` if etcd does not support the upgrade
+ * @throws Fault `PreflightFailed` with all reasons, or `UpgradeNotPossible` if etcd does not support the upgrade;
+ * as refuseV2Clients
  */
 export const handler: Handler<'planUpgrade'> = async ({ execution, request }) => {
   const cluster = environment('CLUSTER');
@@ -46,7 +49,11 @@ export const handler: Handler<'planUpgrade'> = async ({ execution, request }) =>
     throw new Fault('UpgradeNotPossible', `cluster ${cluster}: ${planned.reasons.join('; ')}`);
   const found = isOwnStep(execution) ? (await readMaintenance())?.releases : undefined;
   const plan = withWarnings(planned.plan, warnOfWaitingPatch(planned.plan.to, found ?? {}));
-  return gatePlan(plan, { execution, request }, facts, alarmGate);
+  const gated = await gatePlan(plan, { execution, request }, facts, alarmGate);
+  // After a redrive or a lost instance, the hop's own watch is enough.
+  if (plan.hops[0]?.watchesV2Clients && facts.upgrade?.execution !== execution)
+    await refuseV2Clients(stayingIds(facts.groups), execution);
+  return gated;
 };
 
 /** Plans to abandon a halted upgrade. It needs no answer from members, so that it works in every state of them. */

@@ -21,8 +21,10 @@ import { upgradeTo } from './decide/memberUpgrade.ts';
 import { summarizeResult, summarizeStep, withWarnings } from './decide/summaries.ts';
 import { buildBegunUpgrade, withFinishedHop } from './decide/upgradeRecord.ts';
 import { buildRedrivenRequest, upgradeInput, withRecordedPause } from './decide/upgradeRequest.ts';
+import { readHopCheck } from './hopConditions.ts';
 import { restoreGroupAtEnd, setRepairs } from './membership.ts';
-import type { UpgradeReport } from './tasks.ts';
+import type { Hop, UpgradeReport } from './tasks.ts';
+import { refuseLateV2Clients } from './v2Clients.ts';
 
 /** @throws InputFault */
 export const checkUpgrade: Handler<'checkUpgrade'> = async (input) => {
@@ -60,14 +62,18 @@ export const beginUpgrade: Handler<'beginUpgrade'> = async (input) => {
   return { beganAt: record.beganAt };
 };
 
-/** The replacement of instances sends no hop. */
-export const awaitHealthyCluster: Handler<'awaitHealthyCluster'> = ({ hop, previous = '', ...holder }) =>
-  hop ? awaitHealthAndChoose({ ...holder, previous }, upgradeTo(hop)) : resumable.awaitHealthyCluster(holder);
+/** The replacement of instances sends no hop. A hop sends itself, of which the shared task declares only a part. */
+export const awaitHealthyCluster: Handler<'awaitHealthyCluster'> = async ({ hop, previous = '', ...holder }) =>
+  hop
+    ? awaitHealthAndChoose({ ...holder, previous }, { ...upgradeTo(hop), check: await readHopCheck(hop as Hop) })
+    : resumable.awaitHealthyCluster(holder);
 
-/** @throws Fault `TimeIsUp` after the input's `until`, or as `chooseNextMember` */
+/** @throws Fault `TimeIsUp` after the input's `until`; as chooseNextMember, checkHopConditions and refuseLateV2Clients */
 export const chooseMember: Handler<'chooseMember'> = async (input) => {
   const early = findEarlyChoice(input, Date.now());
-  const [next, stored] = await Promise.all([chooseNextMember(input, upgradeTo(input.hop), early), readUpgrade()]);
+  const [check, stored] = await Promise.all([readHopCheck(input.hop), readUpgrade()]);
+  const next = await chooseNextMember(input, { ...upgradeTo(input.hop), check }, early);
+  if (stored !== null && input.hop.watchesV2Clients) await refuseLateV2Clients(stored, input.execution);
   const record = stored && (await withPauseAsEnd(stored, next.step === 'done' ? [] : [next.member]));
   if (next.step !== 'done' && record !== null && isLate(record, new Date().toISOString()))
     throw new Fault('TimeIsUp', `the upgrade stopped before ${next.member}, because its time ended at ${record.until}`);

@@ -1,4 +1,5 @@
 /** Tasks of RollingUpgrade and UpgradeHop. Hops that replace instances also call tasks of `rotation`. */
+import type { V2CountsByMember } from '#model/reports/v2Use.ts';
 import type { ReportedVersion } from '../../agent/protocol.ts';
 import { lockAccess, type Permissions, watchAccess } from '../permissions.ts';
 import { type CheckedRotation, replacementTasks } from '../rotation/tasks.ts';
@@ -16,6 +17,7 @@ export interface UpgradeTasks {
   chooseMember: { input: LockHolder & MemberChoice; output: MemberStep };
   upgradeMember: AgentTask<HopMember>;
   checkAlarms: { input: LockHolder & { isBeforeMembers: boolean }; output: BakeCheck };
+  watchV2Clients: { input: LockHolder & V2WatchInput; output: V2Watch };
   backUpMember: AgentTask<HopMember>;
   deleteV2Keys: AgentTask<HopMember>;
   checkV2Store: AgentTask<HopMember>;
@@ -45,13 +47,25 @@ export interface CheckedUpgrade {
   readonly until?: string | undefined;
   /** How to treat v2 keys before 3.6. `keep` refuses the upgrade while there are any. */
   readonly v2Keys: 'keep' | 'delete';
+  /** Whether the members have to serve the v2 API at the end. */
+  readonly v2Api?: boolean | undefined;
+  /** Whether this execution turns the v2 API off without watching for its clients. */
+  readonly ignoreV2Clients?: boolean | undefined;
   /** The fields of a halted upgrade that the input names again. Absent: none. */
   readonly named?: readonly string[];
 }
 
 /** A condition of a hop. */
 export interface Gate {
-  readonly gate: 'leastPatch' | 'authOff' | 'raftSnapshot' | 'v3Key' | 'emptyV2Store' | 'swapOnly' | 'storageVersion';
+  readonly gate:
+    | 'leastPatch'
+    | 'authOff'
+    | 'raftSnapshot'
+    | 'v3Key'
+    | 'emptyV2Store'
+    | 'v2ApiOff'
+    | 'swapOnly'
+    | 'storageVersion';
   /** `met`: the condition holds now. `planned`: the upgrade will establish or check it. */
   readonly state: 'met' | 'planned';
   /** One sentence. */
@@ -78,6 +92,10 @@ export interface Hop {
   readonly raftSnapshot: boolean;
   /** Whether members start with the v2 API although it is off by default, because clients have v2 keys. */
   readonly v2Api: boolean;
+  /** Absent: the members serve the v2 API after the hop as they did before it. */
+  readonly turnsV2Api?: 'on' | 'off';
+  /** Whether the hop first checks for a minute that no client uses the v2 API. */
+  readonly watchesV2Clients?: true;
   /** Whether the keys of the v2 store are deleted before the members are restarted. */
   readonly deletesV2Keys: boolean;
   /** Whether the v2 store of every member is checked before any member is upgraded. */
@@ -165,6 +183,22 @@ export interface BakeCheck {
   readonly waitSeconds: number;
 }
 
+export interface V2WatchInput {
+  /** The whole input of the state. Before the first reading, it has no `v2Watch`. */
+  stateInput: { v2Watch?: V2Watch };
+}
+
+export interface V2Watch {
+  /** For a person. */
+  readonly summary: string;
+  /** Whether no client has used the v2 API for a whole minute. */
+  readonly isOver: boolean;
+  /** At the last reading. */
+  readonly counts: V2CountsByMember;
+  /** How many minutes have begun. A restart of etcd or of an agent makes the next one begin. */
+  readonly attempts: number;
+}
+
 export interface NextHop {
   /** For a person. */
   readonly summary: string;
@@ -237,6 +271,7 @@ export const upgradeTasks: Permissions<UpgradeTasks> = {
   chooseMember: [...lockAccess, 'describeGroup', 'sendCommand'],
   upgradeMember: watchAccess,
   checkAlarms: [...watchAccess, 'describeAlarms'],
+  watchV2Clients: [...lockAccess, 'describeGroup', 'sendCommand'],
   backUpMember: watchAccess,
   deleteV2Keys: watchAccess,
   checkV2Store: watchAccess,

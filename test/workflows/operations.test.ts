@@ -49,6 +49,7 @@ describe('the order of the states', () => {
         'Back up the cluster',
         'Check the alarms (before the members)',
         'Bake time over (before the members)?',
+        'Look for v2 clients?',
         'Successors to prepare?',
         'Prepare the successors one by one',
         'Prepare the data?',

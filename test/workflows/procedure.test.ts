@@ -95,8 +95,11 @@ function findLoops({ StartAt, States }: Definition): readonly string[] {
 }
 
 test.each([
-  ['UpgradeHop', ['Another member to upgrade?']],
-  ['UpgradeHopByReplacement', ['Another instance to replace?', 'Another member to upgrade?']],
+  ['UpgradeHop', ['Another member to upgrade?', 'Watch the v2 clients for a minute']],
+  [
+    'UpgradeHopByReplacement',
+    ['Another instance to replace?', 'Another member to upgrade?', 'Watch the v2 clients for a minute'],
+  ],
   ['RotateInstances', ['Another instance to replace?']],
   ['MultiregionMigration', ['Another move?']],
 ] as const)('an edge of %s leads back only where something repeats', (machine, states) =>

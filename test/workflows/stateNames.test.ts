@@ -9,6 +9,7 @@ const ofHop = [
   'Install the release on every member',
   'Back up the cluster',
   'Back up the member',
+  'Watch the v2 clients for a minute',
   'Delete the keys of the v2 store',
   'Check that the v2 store of every member is empty',
   'Enable the downgrade on every member',

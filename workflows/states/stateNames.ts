@@ -25,6 +25,7 @@ export const stateNames = {
   installRelease: 'Install the release on every member',
   backUpCluster: 'Back up the cluster',
   backUpMember: 'Back up the member',
+  watchV2Clients: 'Watch the v2 clients for a minute',
   deleteV2Keys: 'Delete the keys of the v2 store',
   checkV2Store: 'Check that the v2 store of every member is empty',
   enableDowngrade: 'Enable the downgrade on every member',

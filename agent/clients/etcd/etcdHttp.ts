@@ -43,8 +43,37 @@ function withPort(address: string): string {
 /** Addresses that last answered on `httpPort`. Members change their ports one at a time, so no setting tells. */
 const separate = new Set<string>();
 
+export interface OwnV2Requests {
+  sent: number;
+  ended: number;
+  /** etcd does not count a request that its v2 auth rejects. */
+  unauthorized: number;
+}
+
+const noV2Requests: Readonly<OwnV2Requests> = { sent: 0, ended: 0, unauthorized: 0 };
+const ownV2Requests = new Map<string, OwnV2Requests>();
+
+/** Returns this process's requests for v2 keys at an address. etcd's counters do not tell them from a client's. */
+export function getOwnV2Requests(address: string): Readonly<OwnV2Requests> {
+  return { ...(ownV2Requests.get(address) ?? noV2Requests) };
+}
+
 /** @throws Error with the URL if the response was incomplete at the deadline */
-export async function exchangeWithEtcd({ address, path, ...request }: EtcdRequest): Promise<HttpAnswer> {
+export async function exchangeWithEtcd(request: EtcdRequest): Promise<HttpAnswer> {
+  if (!request.path.startsWith('/v2/keys')) return exchangeOnHttpPort(request);
+  const own = ownV2Requests.get(request.address) ?? { ...noV2Requests };
+  ownV2Requests.set(request.address, own);
+  own.sent++;
+  try {
+    const answer = await exchangeOnHttpPort(request);
+    if (answer.status === 401) own.unauthorized++;
+    return answer;
+  } finally {
+    own.ended++;
+  }
+}
+
+async function exchangeOnHttpPort({ address, path, ...request }: EtcdRequest): Promise<HttpAnswer> {
   const send = (isSeparate: boolean) =>
     reachEtcd(isSeparate ? `${address}:${httpPort}` : address, (origin, tls) =>
       exchange({ ...request, url: `${origin}${path}`, ...(tls && { tls }) }),

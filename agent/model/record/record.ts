@@ -1,6 +1,7 @@
 /** Items of the cluster record, which all agents and tasks of a cluster share. items.ts lists all kinds. */
 
 import type { RaftTiming } from '../process/timing.ts';
+import type { V2CountsByMember } from '../reports/v2Use.ts';
 import type { AlarmHalt, BakeTime } from './alarmGate.ts';
 import type { Start, TransportMode } from './start.ts';
 
@@ -203,6 +204,13 @@ export interface UpgradeRecord {
   readonly alarmsWithoutData?: readonly string[];
   /** How keys of the v2 API are handled before 3.6. */
   readonly v2Keys: 'keep' | 'delete' | 'deleted';
+  /**
+   * Set by a hop that changes the v2 API. True: the members served it, so a rollback turns it on again. False: the
+   * upgrade has turned it on only to delete its keys.
+   */
+  readonly hadV2Api?: boolean;
+  /** The members have to serve the v2 API at the end, if the release has it. */
+  readonly wantsV2Api?: true;
   /** ISO 8601 */
   readonly beganAt: string;
   /** ISO 8601; absent: in progress, or halted. */
@@ -213,6 +221,8 @@ export interface UpgradeRecord {
     readonly to: string;
     readonly back?: true;
     readonly deletesV2Keys?: true;
+    /** The counters at the end of the minute in which no client used the v2 API. Absent: the hop has not watched it. */
+    readonly v2Counts?: V2CountsByMember;
   };
   readonly done: readonly { readonly to: string; readonly endedAt: string }[];
   /** The patch that members ran when the upgrade began. If they crash on it, they can still return from it. */

@@ -163,6 +163,11 @@ const table = {
     disposition: 'halt',
     runbook: 'drill-failed',
   },
+  V2ApiInUse: {
+    meaning: 'A client may still use the v2 API, which the upgrade would turn off.',
+    disposition: 'halt',
+    runbook: 'v2-api-in-use',
+  },
   V2StoreNotEmpty: {
     meaning: 'etcd 3.6 does not start while keys of the v2 API exist. No member was changed for this hop.',
     disposition: 'halt',

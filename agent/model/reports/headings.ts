@@ -113,6 +113,7 @@ export const headings = [
   'upgrade-not-possible',
   'users-differ',
   'users-not-applied',
+  'v2-api-in-use',
   'v2-store-not-empty',
   'version-skew',
   'wrong-peer-url',

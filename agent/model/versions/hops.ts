@@ -14,6 +14,8 @@ export interface HopFacts {
   readonly v3Key?: Sourced<true>;
   /** The v2 store must be empty, in the snapshot and in the write-ahead log. */
   readonly emptyV2Store?: Sourced<true>;
+  /** No member may serve the v2 API while one runs the new minor. */
+  readonly v2ApiOff?: Sourced<true>;
   /** No member may join with the new minor. Members are upgraded in place instead. */
   readonly swapOnly?: Sourced<true>;
   /**
@@ -121,6 +123,12 @@ const table: Readonly<Record<Minor, HopFacts>> = {
       reason: 'etcd 3.6 does not start where the v2 store or the log still holds keys of the v2 API',
       source: 'etcd issue 20870; Documentation upgrade_3_6',
     },
+    v2ApiOff: {
+      value: true,
+      reason:
+        'etcd 3.6 panics when it applies a v2 request, and a member that serves the v2 API sends one even for GET /health',
+      source: 'etcd issue 20809; v2ToV3Request in etcd 3.6',
+    },
   },
   '3.7': {
     downgrade,
@@ -150,6 +158,11 @@ export function whyNoWayBack(newer: string, older: string): string | null {
   const minor = parseMinor(newer);
   if (minor === null || minor === parseMinor(older) || compareVersions(older, newer) > 0) return null;
   return getHopFacts(minor).noWayBack?.reason ?? null;
+}
+
+/** Returns whether a release panics on the log entries of a member that serves the v2 API. */
+export function panicsOnV2Requests(version: string): boolean {
+  return compareVersions(version, '3.6.0') >= 0;
 }
 
 /** Returns the next minor; null after the last one. */

@@ -108,14 +108,17 @@ export const operations = {
         argument: 'keep|delete',
         text: 'refuses 3.6 while there are v2 keys, or deletes them (keep)',
       },
+      'v2-api': { field: 'v2Api', text: 'turns the v2 API on, or keeps it on, up to 3.5' },
+      'ignore-v2-clients': { field: 'ignoreV2Clients', text: 'turns the v2 API off even if clients use it' },
       resume: action('resume', 'continues the upgrade'),
       'roll-back': action('rollBack', 'reverses the current hop, until the cluster version changes'),
       abandon,
     },
-    destroys: ({ strategy, v2Keys }) =>
+    destroys: ({ strategy, v2Keys, ignoreV2Clients }) =>
       [
         ...(strategy === 'replace' ? ['This terminates the instances, each after its successor has joined.'] : []),
         ...(v2Keys === 'delete' ? ['An upgrade to 3.6 deletes all keys of the v2 API.'] : []),
+        ...(ignoreV2Clients ? ['Clients of the v2 API fail once it is off.'] : []),
       ].join(' ') || false,
   },
   restore: {

@@ -14,6 +14,7 @@ import { describeHop } from './way.ts';
 export const shown: ReadonlySet<string> = new Set([
   stateNames.storeRelease,
   stateNames.installRelease,
+  stateNames.watchV2Clients,
   stateNames.deleteV2Keys,
   stateNames.checkV2Store,
   stateNames.enableDowngrade,

@@ -64,12 +64,13 @@ export function planText({
 const sources = { bucket: 'the cluster’s bucket', official: 'the etcd project', installed: 'the members' } as const;
 
 export function hopText(hop: Hop): string {
-  const { v2Api, deletesV2Keys, raftSnapshot } = hop;
+  const { v2Api, turnsV2Api, deletesV2Keys, raftSnapshot } = hop;
   return [
     describeHop(hop),
     ...(hop.replaces ? ['with new instances'] : []),
     ...(deletesV2Keys ? ['v2 keys deleted'] : []),
     ...(v2Api ? ['with the v2 API on'] : []),
+    ...(turnsV2Api === 'off' ? ['with the v2 API off'] : []),
     ...(raftSnapshot ? ['then a raft snapshot on every member'] : []),
   ].join(', ');
 }

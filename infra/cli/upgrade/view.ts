@@ -2,6 +2,7 @@
 import { sizeText } from '#model/data/volumeSpace.ts';
 import { directionWords, findDirection, isIdle } from '../../../tasks/upgrade/decide/direction.ts';
 import { changesMinor, selectChanged } from '../../../tasks/upgrade/decide/hop.ts';
+import { onlyTurnsV2ApiOn } from '../../../tasks/upgrade/decide/v2Api.ts';
 import { canReturn } from '../../../tasks/upgrade/decide/wayBack.ts';
 import type { Gate, UpgradePlan } from '../../../tasks/upgrade/tasks.ts';
 import type { Typed } from '../operations/advice.ts';
@@ -73,10 +74,11 @@ export function upgradePlan(plan: UpgradePlan, input: Input, typed: Typed): Plan
   };
 }
 
-/** Returns whether the plan may replace instances, or delete keys. Clients can write v2 keys after the dry run. */
+/** Returns whether the plan may replace instances, delete keys or cut clients off. Clients can write v2 keys after the dry run. */
 export function needsConsent(plan: UpgradePlan, input: Input): boolean {
   const deletesKeys = input.v2Keys === 'delete' || plan.hops.some(({ deletesV2Keys }) => deletesV2Keys);
-  return deletesKeys || (plan.hops.length > 0 && findStrategy(plan, input) !== 'inPlace');
+  const cutsOffClients = plan.hops.some((hop) => hop.turnsV2Api === 'off') && input.ignoreV2Clients === true;
+  return deletesKeys || cutsOffClients || (plan.hops.length > 0 && findStrategy(plan, input) !== 'inPlace');
 }
 
 /** A plan lacks the strategy, and so can the input of an upgrade that is resumed, or only watched. */
@@ -96,6 +98,7 @@ function describeGates(gates: readonly Gate[]): readonly string[] {
 
 function wayText(plan: UpgradePlan): string {
   const { cluster, from, to } = plan;
+  if (onlyTurnsV2ApiOn(plan.hops)) return `turn the v2 API of cluster ${cluster} on, with etcd ${to}`;
   if (from === to) return `complete the ${findDirection(plan)} of cluster ${cluster} to etcd ${to}`;
   return `${findDirection(plan)} cluster ${cluster} from etcd ${from} to ${to}`;
 }
@@ -135,6 +138,8 @@ function resultOf({ outcome, plan, hops, tookMs }: Report): string {
   if (outcome === 'paused')
     return `Paused: ${countText(last?.number ?? 0, 'hop')} of ${last?.of} done. The upgrade holds the lock until you continue.`;
   if (plan === null) return `Upgraded, in ${durationText(tookMs)}.`;
+  if (onlyTurnsV2ApiOn(plan.hops))
+    return `Done: cluster ${plan.cluster} serves the v2 API with etcd ${plan.to}, after ${durationText(tookMs)}.`;
   const verb = directionWords[findDirection(plan)].done;
   const before = plan.from === plan.to ? '' : ` from etcd ${plan.from}`;
   return `${verb}: cluster ${plan.cluster}${before} to ${plan.to}, in ${durationText(tookMs)}.`;

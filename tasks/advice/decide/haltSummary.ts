@@ -101,6 +101,7 @@ const findings: Readonly<Partial<Record<FaultName | 'States.Timeout', Finding>>>
   MemberNotHealthy: { what: 'not all members are healthy', remedy: 'Repair the member that the details name' },
   MemberNotUpgraded: { what: 'the member did not become healthy after its restart', remedy: fixIt },
   UnsafeToStop: { what: 'the member was not stopped, because that was not safe', remedy: fixIt },
+  V2ApiInUse: { what: 'a client uses the v2 API', remedy: 'Move it to the v3 API' },
   TimeIsUp: { what: 'the time in the input "until" is over' },
 };
 

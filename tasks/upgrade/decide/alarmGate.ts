@@ -8,11 +8,14 @@ import { refuseWith } from '../../input/machineInput.ts';
 import type { BakeCheck, CheckedUpgrade, UpgradePlan } from '../tasks.ts';
 import { withWarnings } from './summaries.ts';
 import { sumSeconds } from './upgradeDuration.ts';
+import { onlyTurnsV2ApiOn } from './v2Api.ts';
 import { hasBegun } from './wayBack.ts';
 
 /** An alarm can fire because of the release that the members leave, so no way back is gated. */
 function goesBack({ hops, order, to }: UpgradePlan): boolean {
   const isNewer = (version: string) => parseVersion(version) !== null && compareVersions(version, to) > 0;
+  // The alarm can fire because a client lacks the v2 API.
+  if (onlyTurnsV2ApiOn(hops)) return true;
   return (
     hops.some(({ kind, from }) => kind === 'rollBack' || isNewer(from)) || order.some(({ version }) => isNewer(version))
   );

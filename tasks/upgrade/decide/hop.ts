@@ -38,6 +38,10 @@ export interface LadderFacts {
   readonly v2Keys: readonly string[] | null;
   /** Whether members start with the v2 API although it is off by default. */
   readonly v2Api: boolean;
+  /** Whether every member has to serve the v2 API at the end, if the release has it. */
+  readonly wantsV2Api?: boolean;
+  /** Whether some members start with the v2 API, and others without it. */
+  readonly isV2ApiPartial?: boolean;
   /** Whether the v2 keys still have to be deleted before 3.6. */
   readonly deletesV2Keys: boolean;
   /** Data size of the largest member, in bytes. */
@@ -67,8 +71,10 @@ export const isByReplacement = (hop: Hop, strategy: CheckedUpgrade['strategy']):
   hop.replaces !== undefined || replacesAll(hop, strategy);
 
 /** Returns the members of a plan, without those that a rollback finds on the old release. */
-export function selectChanged({ hops: [first], order }: Pick<UpgradePlan, 'hops' | 'order'>): UpgradePlan['order'] {
-  if (first?.kind !== 'rollBack' || first.from === first.to) return order;
+export function selectChanged({ hops, order }: Pick<UpgradePlan, 'hops' | 'order'>): UpgradePlan['order'] {
+  const [first] = hops;
+  const turnsOn = hops.some(({ turnsV2Api }) => turnsV2Api === 'on');
+  if (first?.kind !== 'rollBack' || first.from === first.to || turnsOn) return order;
   return order.filter(({ version }) => version !== first.to);
 }
 

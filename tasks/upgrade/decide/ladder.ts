@@ -6,7 +6,7 @@
  * stops before the hop (`planPreparingStops`), and into the checks that workflows/upgradeHop.ts runs (`buildHop`).
  */
 import { chooseLadderSnapshotCount, getHopFacts, nextMinor, type Sourced, whyKnownBad } from '#model/versions/hops.ts';
-import { getMinorFacts, latestPatch } from '#model/versions/minors.ts';
+import { latestPatch, needsV2Flag } from '#model/versions/minors.ts';
 import {
   compareVersions,
   findHighestVersion,
@@ -16,12 +16,19 @@ import {
   parseMinor,
   toClusterVersion,
 } from '#model/versions/versions.ts';
+
 import type { Gate, Hop } from '../tasks.ts';
 import type { Ladder, LadderFacts } from './hop.ts';
 import { planLadderDown } from './ladderDown.ts';
+import { withV2Changes } from './v2Api.ts';
 
 /** Returns all hops to the target. It refuses changes that etcd does not support, and returns what to do instead. */
 export function planLadder(facts: LadderFacts, to: string): Ladder {
+  const ladder = planReleases(facts, to);
+  return ladder.verdict === 'refused' ? ladder : { ...ladder, hops: withV2Changes(ladder.hops, facts, to) };
+}
+
+function planReleases(facts: LadderFacts, to: string): Ladder {
   if (facts.versions.every((version) => version === to)) return { verdict: 'planned', hops: [] };
   const [from = to] = [...facts.versions].sort(compareVersions);
   const against = listReasonsAgainst(facts, from, to);
@@ -34,13 +41,15 @@ export function planLadder(facts: LadderFacts, to: string): Ladder {
   return { verdict: 'planned', hops: stops.map((stop, index) => buildHop(facts, stop, stops[index + 1] ?? null)) };
 }
 
+/** A restart within 3.5: with the v2 API, without it, or without it after the deletion of its keys. */
+type V2Stop = 'open' | 'close' | 'delete';
+
 interface Stop {
   readonly from: string;
   readonly to: string;
   /** Minor release to which the hop leads. Null for a patch release. */
   readonly into: Minor | null;
-  /** Steps within 3.5: restart with the v2 API on, or delete the v2 keys and restart with the API off. */
-  readonly v2?: 'open' | 'delete';
+  readonly v2?: V2Stop;
 }
 
 function listReasonsAgainst({ versions }: LadderFacts, from: string, to: string): string[] {
@@ -91,7 +100,7 @@ function planPreparingStops(facts: LadderFacts, from: string, at: string, next: 
     stops.push({ from: at, to: facts.releaseOf(minor, least.value), into: null });
   const release = stops[0]?.to ?? at;
   const restart = { from: release, to: release, into: null };
-  stops.push(...planV2Stops(facts, from, next).map((v2) => ({ ...restart, v2 })));
+  stops.push(...planV2Stops(facts, next).map((v2) => ({ ...restart, v2 })));
   // Any earlier stop takes the raft snapshot.
   return at === from && stops.length === 0 && needsSnapshotFirst(facts, minor, next) ? [restart] : stops;
 }
@@ -103,7 +112,7 @@ function chooseIntermediateRelease(facts: LadderFacts, minor: Minor): string {
   return facts.releaseOf(minor, least?.value ?? null);
 }
 
-function findLeastPatch({ authEnabled }: LadderFacts, into: Minor): Sourced<string> | null {
+export function findLeastPatch({ authEnabled }: LadderFacts, into: Minor): Sourced<string> | null {
   const { leastPatch: always, leastPatchWithAuth } = getHopFacts(into);
   return always ?? (authEnabled ? leastPatchWithAuth : undefined) ?? null;
 }
@@ -113,37 +122,42 @@ export function needsSnapshotFirst({ snapshotsCover, bornAt }: LadderFacts, mino
   return getHopFacts(next).raftSnapshot !== undefined && !snapshotsCover && mayHaveOlderEntries;
 }
 
-/**
- * Returns the steps that delete the v2 keys before 3.6. The v2 API must be on for the deletion, and is off afterwards.
- */
-function planV2Stops(
-  { v2Keys, v2Api, deletesV2Keys }: LadderFacts,
-  from: string,
-  next: Minor,
-): readonly ('open' | 'delete')[] {
-  if (getHopFacts(next).emptyV2Store === undefined || !deletesV2Keys) return [];
-  const served = v2Api || (compareVersions(from, '3.4.0') < 0 && (v2Keys?.length ?? 0) > 0);
-  if (served) return ['delete'];
-  return v2Keys === null ? ['open', 'delete'] : [];
+/** Returns whether the members serve the v2 API on 3.4 and 3.5. Clients that have keys in it keep it. */
+function keepsV2Api({ v2Api, v2Keys, wantsV2Api = false }: LadderFacts): boolean {
+  return v2Api || wantsV2Api || (v2Keys?.length ?? 0) > 0;
 }
 
-function listRefusedGates({ authEnabled, v2Keys, deletesV2Keys, versions }: LadderFacts, into: Minor): string[] {
-  const { authOff, emptyV2Store } = getHopFacts(into);
+/** Returns the stops that turn the v2 API off before 3.6. It must be on for the deletion of its keys. */
+function planV2Stops(facts: LadderFacts, next: Minor): readonly V2Stop[] {
+  if (getHopFacts(next).v2ApiOff === undefined) return [];
+  if (keepsV2Api(facts)) return [facts.deletesV2Keys ? 'delete' : 'close'];
+  return facts.deletesV2Keys && facts.v2Keys === null ? ['open', 'delete'] : [];
+}
+
+/** Returns the conditions of a hop that only the operator can establish. They are checked again before each member. */
+export function listRefusedGates(facts: LadderFacts, into: Minor): string[] {
+  const { authEnabled, v2Keys, deletesV2Keys, versions } = facts;
+  const { authOff, emptyV2Store, leastPatchWithAuth: least } = getHopFacts(into);
   const refusals: string[] = [];
   if (emptyV2Store !== undefined && v2Keys !== null && v2Keys.length > 0 && !deletesV2Keys)
     refusals.push(
-      `the v2 store contains ${v2Keys.join(', ')}, but ${emptyV2Store.reason} (${emptyV2Store.source}): move keys that are still needed to the v3 API, then start again with "v2Keys": "delete". Or choose a target up to 3.5`,
+      `the v2 store contains ${v2Keys.join(', ')}, but ${emptyV2Store.reason} (${emptyV2Store.source}): move their clients and the keys that are still needed to the v3 API, then start again with "v2Keys": "delete". Or choose a target up to 3.5`,
     );
-  if (authOff === undefined || !authEnabled) return refusals;
-  return [
-    ...refusals,
-    `etcd authentication is enabled, but ${authOff.reason} (${authOff.source}): disable it for the upgrade (etcdctl auth disable), and enable it afterwards${advisePatchBeforeAuthOff(versions)}`,
-  ];
+  if (authOff !== undefined && authEnabled)
+    refusals.push(
+      `etcd authentication is enabled, but ${authOff.reason} (${authOff.source}): disable it for the upgrade (etcdctl auth disable), and enable it afterwards${advisePatchBeforeAuthOff(versions)}`,
+    );
+  // Before the hop has begun, the plan installs the patch release.
+  const hasBegun = versions.some((version) => parseMinor(version) === into);
+  if (least !== undefined && authEnabled && hasBegun && versions.some((one) => compareVersions(one, least.value) < 0))
+    refusals.push(
+      `etcd authentication is enabled and a member runs a release before ${least.value}, but ${least.reason} (${least.source}): roll the hop back, and start the upgrade again`,
+    );
+  return refusals;
 }
 
 function buildHop(facts: LadderFacts, { from, to, into, v2 }: Stop, next: Stop | null): Hop {
   const raftSnapshot = next?.into != null && getHopFacts(next.into).raftSnapshot !== undefined;
-  const keepsV2Api = facts.v2Api || (facts.v2Keys?.length ?? 0) > 0;
   const withinMinor = from === to && (raftSnapshot || v2 !== undefined) ? 'restart' : 'patch';
   return {
     kind: into === null ? withinMinor : 'minor',
@@ -152,8 +166,7 @@ function buildHop(facts: LadderFacts, { from, to, into, v2 }: Stop, next: Stop |
     snapshotCount: raftSnapshot ? chooseLadderSnapshotCount(facts.dataBytes) : 0,
     clusterVersion: toClusterVersion(to),
     raftSnapshot,
-    v2Api:
-      v2 === 'open' || (v2 !== 'delete' && keepsV2Api && getMinorFacts(to).enableV2 && !getMinorFacts(to).v2ByDefault),
+    v2Api: v2 === undefined ? keepsV2Api(facts) && needsV2Flag(to) : v2 === 'open',
     deletesV2Keys: v2 === 'delete',
     checksV2Store: into !== null && getHopFacts(into).emptyV2Store !== undefined,
     gates: into === null ? [] : listGates(facts, from, into),
@@ -171,6 +184,7 @@ function listGates(facts: LadderFacts, from: string, into: Minor): Gate[] {
     ...toGate('raftSnapshot', 'planned', hop.raftSnapshot),
     ...toGate('v3Key', 'planned', hop.v3Key),
     ...toGate('emptyV2Store', 'planned', hop.emptyV2Store),
+    ...toGate('v2ApiOff', planV2Stops(facts, into).length > 0 ? 'planned' : 'met', hop.v2ApiOff),
     ...toGate('swapOnly', 'planned', hop.swapOnly),
   ];
 }

@@ -7,6 +7,7 @@ import type { NextMember } from '../../sharedTasks.ts';
 import type { CheckedUpgrade, Hop, NextHop, UpgradePlan, UpgradeReport } from '../tasks.ts';
 import { directionWords, findDirection } from './direction.ts';
 import { selectChanged } from './hop.ts';
+import { onlyTurnsV2ApiOn } from './v2Api.ts';
 
 export function summarizePlan(plan: UpgradePlan, { action, dryRun }: CheckedUpgrade): string {
   const intention = action === 'abandon' ? 'release the lock, and leave the members as they are' : describeWork(plan);
@@ -23,9 +24,12 @@ function describeWork({ cluster, from, to, hops, order, estimatedSeconds }: Upgr
   const [first] = hops;
   if (first === undefined) return `restart no member, because all run etcd ${to} already`;
   const direction = findDirection({ from, to, hops });
+  const withinRelease = onlyTurnsV2ApiOn(hops)
+    ? `turn the v2 API of etcd ${to} on`
+    : `complete the ${direction} to etcd ${to}`;
   const way =
     from === to && direction !== 'rollback'
-      ? `complete the ${direction} to etcd ${to}`
+      ? withinRelease
       : `${directionWords[direction].verb} from etcd ${from} to ${to}`;
   // A hop that only prepares the data ends at the release with which it began.
   const releases = [...new Set(hops.map((hop) => hop.to))].join(', then ');
@@ -41,7 +45,8 @@ function describeWork({ cluster, from, to, hops, order, estimatedSeconds }: Upgr
 /** It is also the result of an upgrade that pauses after this hop. */
 export function summarizeHop({ hop, done, remaining }: Omit<NextHop, 'summary'>, request: CheckedUpgrade): string {
   if (remaining === 0) return 'No hop is left.';
-  const summary = `Hop ${done + 1} of ${done + remaining} takes every member from etcd ${hop.from} to ${hop.to}.`;
+  const v2Api = hop.turnsV2Api === undefined ? '' : `, and turns the v2 API ${hop.turnsV2Api}`;
+  const summary = `Hop ${done + 1} of ${done + remaining} takes every member from etcd ${hop.from} to ${hop.to}${v2Api}.`;
   if (!request.pauseBetweenHops || remaining === 1) return summary;
   return `${summary} After it, the upgrade pauses with the lock held. Start RollingUpgrade with ${formatInput(buildResumeInput({ pausesBetweenHops: true }))} to continue.`;
 }

@@ -1,5 +1,6 @@
 /** Estimates the duration of an upgrade, in seconds. None of these times was measured on AWS. Pure. */
 
+import { v2WatchSeconds } from '#model/reports/v2Use.ts';
 import { estimateMemberSeconds, type MemberDurationFacts } from '../../cluster/decide/memberDuration.ts';
 import type { CheckedUpgrade, Hop, HopEstimate, UpgradePlan } from '../tasks.ts';
 import { chooseJoinStart } from './admission.ts';
@@ -20,7 +21,9 @@ export function estimateHops(hops: readonly Hop[], facts: DurationFacts): readon
   const replacement = launch + join + drain;
   return hops.map((hop, index) => {
     // A halted hop has members that are done.
-    const members = order.filter(({ version }) => index > 0 || hop.kind === 'restart' || version !== hop.to);
+    const members = order.filter(
+      ({ version }) => index > 0 || hop.kind === 'restart' || hop.turnsV2Api === 'on' || version !== hop.to,
+    );
     const replaces = isByReplacement(hop, strategy);
     const restarts = !replaces || chooseJoinStart(hop).version !== hop.to;
     return {
@@ -31,7 +34,10 @@ export function estimateHops(hops: readonly Hop[], facts: DurationFacts): readon
       ],
       pauseSeconds: facts.pauseBetweenMembersSeconds,
       // One more replacement may be needed to balance the zones.
-      otherSeconds: otherSeconds + (replacesAll(hop, strategy) && order.length > 1 ? replacement : 0),
+      otherSeconds:
+        otherSeconds +
+        (replacesAll(hop, strategy) && order.length > 1 ? replacement : 0) +
+        (hop.watchesV2Clients ? v2WatchSeconds : 0),
     };
   });
 }

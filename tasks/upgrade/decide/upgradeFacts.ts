@@ -18,6 +18,7 @@ import { belongsToUpgrade } from './admission.ts';
 import type { LadderFacts } from './hop.ts';
 import { listRevivedBy } from './revival.ts';
 import { listInstancesToReplace } from './rollback.ts';
+import { buildV2Facts, type V2Request } from './v2Api.ts';
 
 export interface Release {
   readonly version: string;
@@ -149,7 +150,7 @@ function clusterVersionProblems(surveys: readonly MemberSurvey[]): string[] {
 /** Returns the facts from which the hops are planned. */
 export function buildLadderFacts(
   { bootstrap, upgrade, surveys, releases }: UpgradeFacts,
-  { action, v2Keys }: Pick<CheckedUpgrade, 'action' | 'v2Keys'>,
+  request: V2Request,
 ): LadderFacts {
   const known = surveys.flatMap(({ survey }) => (survey === null ? [] : [survey]));
   const versions = known.flatMap(({ description }) => description.etcd.version ?? []);
@@ -158,19 +159,11 @@ export function buildLadderFacts(
     upgrade?.versionChange !== undefined && upgrade.versionChange.clusterVersion === clusterVersion
       ? upgrade.versionChange
       : null;
-  const found = known.find((survey) => survey.v2Keys !== null)?.v2Keys ?? null;
-  const isUnfinished = upgrade !== null && upgrade.endedAt === undefined;
-  const deletes = v2Keys === 'delete' || (action !== 'upgrade' && isUnfinished && upgrade.v2Keys === 'delete');
-  const v2Api = known.some((survey) => survey.v2Api);
-  // A hop deletes the keys before it restarts members without the v2 API. They cannot list the keys afterwards.
-  const hasDeleted = upgrade?.v2Keys === 'deleted' || (upgrade?.current?.deletesV2Keys === true && !v2Api);
   const createdWith = bootstrap?.etcdVersion ?? versions[0] ?? null;
   const downgradedTo = upgrade?.downgradedTo ?? null;
   const hasRunOlder = createdWith !== null && downgradedTo !== null && isOlderMinor(downgradedTo, createdWith);
   return {
-    v2Keys: found,
-    v2Api,
-    deletesV2Keys: deletes && !(isUnfinished && hasDeleted),
+    ...buildV2Facts(known, upgrade, request),
     versions,
     bornAt: hasRunOlder ? downgradedTo : createdWith,
     snapshotsCover:

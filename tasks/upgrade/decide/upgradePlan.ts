@@ -4,6 +4,8 @@ import { describeUnfitFlags, hasSeparateHttpPort } from '#model/process/flags.ts
 import { isOfHolder } from '#model/record/lockHolder.ts';
 import { whyRevocationIsIgnored } from '#model/security/revocations.ts';
 import { warnOfClientEffects } from '#model/versions/clientEffects.ts';
+import { panicsOnV2Requests } from '#model/versions/hops.ts';
+import { needsV2Flag } from '#model/versions/minors.ts';
 import { compareVersions } from '#model/versions/versions.ts';
 import { sortForRestart, toReports } from '../../cluster/decide/clusterFacts.ts';
 import { warnOfExposedRegions } from '../../cluster/decide/regionExposure.ts';
@@ -24,10 +26,11 @@ import { planLadder } from './ladder.ts';
 import { explainLackingReleases, findReleaseSources } from './releaseSources.ts';
 import { warnOfHalt, warnOfOptions, whyOptionIsRefused } from './resumedOptions.ts';
 import { listRevivedBy } from './revival.ts';
-import { listInstancesToReplace, type Releases, warnOfUnknownReleases, whyNoRollback } from './rollback.ts';
+import { getRelease, listInstancesToReplace, type Releases, warnOfUnknownReleases, whyNoRollback } from './rollback.ts';
 import { estimateHops, sumSeconds } from './upgradeDuration.ts';
 import { buildLadderFacts, findTightestVolume, type UpgradeFacts } from './upgradeFacts.ts';
 import { chooseTarget, type Target } from './upgradeTarget.ts';
+import { mayTurnV2ApiOn, warnOfV2Changes, whyV2ApiIsRefused, withV2Changes, withV2Watches } from './v2Api.ts';
 import { describePointOfNoReturn } from './wayBack.ts';
 
 export type Planned =
@@ -45,18 +48,15 @@ export function planUpgrade(
   const wanted = chooseWanted(facts, request);
   if (typeof wanted === 'string') return refused(wanted);
   const ladder = buildLadderFacts(facts, request);
-  const back = wanted.rollBack === undefined ? null : planRollback(facts, wanted.rollBack);
+  const back = wanted.rollBack === undefined ? null : planRollback(facts, ladder, wanted.rollBack);
   // After the cluster version has changed, a halted rollback can only be replaced by the upgrade.
   const isTooLate = back?.verdict === 'refused' && request.action === 'resume';
   const to = isTooLate && wanted.rollBack !== undefined ? wanted.rollBack.to : wanted.to;
   const planned = back === null || isTooLate ? planRemainingHops(facts, request, ladder, to) : back;
   if (planned.verdict === 'refused') return planned;
-  const revives = listRevivedBy(request, facts);
-  // A way back has one hop, and does not confirm the release that crashes.
-  const hops =
-    revives.length > 0 ? planned.hops.map((hop) => ({ ...hop, revives })) : withUnfinished(facts, planned.hops);
+  const hops = withV2Watches(withFirstStep(facts, request, planned.hops), request);
   const down = hops.find((hop) => hop.kind === 'downgrade' || hop.kind === 'rollBack' || hop.revives);
-  const reasons = listRefusals(facts, request, hops);
+  const reasons = listRefusals(facts, request, hops, to);
   if (reasons.length > 0) return { verdict: 'refused', reasons };
   const { strategy } = request.action === 'upgrade' ? request : (facts.upgrade ?? request);
   const { releases, lacking } = findReleaseSources(facts, hops, strategy);
@@ -69,6 +69,7 @@ export function planUpgrade(
     ...wanted.warnings,
     ...warnOfOptions(facts, request, hops),
     ...warnOfNewReleases(facts, hops),
+    ...warnOfV2Changes(hops, ladder.authEnabled),
     ...warnOfReplacements(facts, hops, strategy),
     ...warnOfUnreadMarks(facts, hops),
     ...warnOfUnknownReleases(hops, toReports(facts.surveys)),
@@ -95,11 +96,24 @@ export function planUpgrade(
   };
 }
 
+/** Begins the hops with the revival of crashing members. Unlike that, a way forward first confirms an unfinished hop. */
+function withFirstStep(facts: UpgradeFacts, request: CheckedUpgrade, hops: readonly Hop[]): readonly Hop[] {
+  const revives = listRevivedBy(request, facts);
+  if (revives.length === 0) return withUnfinished(facts, hops);
+  return hops.map((hop, index) => (index === 0 ? { ...hop, revives } : hop));
+}
+
 /** Returns why hops that etcd supports are not possible with this request and this cluster. */
-function listRefusals(facts: UpgradeFacts, request: CheckedUpgrade, hops: readonly Hop[]): readonly string[] {
+function listRefusals(
+  facts: UpgradeFacts,
+  request: CheckedUpgrade,
+  hops: readonly Hop[],
+  to: string,
+): readonly string[] {
   if (request.strategy === 'replace' && hops.some(({ kind }) => kind === 'downgrade'))
     return ['no member can join during a downgrade, so its strategy must be "inPlace"'];
-  const refusal = whyOptionIsRefused(request, hops) ?? whyMembersWouldBeRejected(facts, hops);
+  const refusal =
+    whyV2ApiIsRefused(request, to) ?? whyOptionIsRefused(request, hops) ?? whyMembersWouldBeRejected(facts, hops);
   if (refusal !== null) return [refusal];
   // A halted upgrade must be able to end, and crashing members to return. Agents leave out the flags that a release lacks.
   return request.action === 'upgrade' && !hops[0]?.revives
@@ -200,22 +214,25 @@ function chooseWanted(facts: UpgradeFacts, { action, to }: CheckedUpgrade): Want
     return `${lock.holder} holds the lock but recorded no upgrade, so there is nothing to resume`;
   const goesBack = action === 'rollBack' || (action === 'resume' && upgrade.current?.back === true);
   if (!goesBack) return { to: upgrade.to, warnings: [] };
-  if (upgrade.current === undefined || upgrade.endedAt !== undefined)
-    return 'the halted upgrade has no unfinished hop: there is nothing to roll back';
-  return { to: upgrade.current.from, warnings: [], rollBack: upgrade.current };
+  const hop = upgrade.endedAt === undefined ? upgrade.current : undefined;
+  if (hop === undefined) return 'the halted upgrade has no unfinished hop: there is nothing to roll back';
+  return { to: hop.from, warnings: [], rollBack: hop };
 }
 
-function planRollback({ surveys }: UpgradeFacts, current: Releases): Ladder {
+/** The v2 API returns once no member runs 3.6: with the rollback itself, or else in a last round. */
+function planRollback({ surveys, upgrade }: UpgradeFacts, ladder: LadderFacts, current: Releases): Ladder {
   const reports = toReports(surveys);
   const tooLate = whyNoRollback(current, reports);
   if (tooLate !== null) return { verdict: 'refused', reasons: [tooLate] };
   const replaces = listInstancesToReplace(current, reports);
+  const wantsV2Api = ladder.wantsV2Api === true || (ladder.v2Api && upgrade?.hadV2Api !== false);
+  const isSafe = !panicsOnV2Requests(current.to) || mayTurnV2ApiOn(reports.map(getRelease));
   const hop: Hop = {
     ...plainHop('rollBack', current.to, current.from),
-    v2Api: surveys.some(({ survey }) => survey?.v2Api),
+    v2Api: wantsV2Api && isSafe && needsV2Flag(current.from),
     ...(replaces.length > 0 && { replaces }),
   };
-  return { verdict: 'planned', hops: [hop] };
+  return { verdict: 'planned', hops: withV2Changes([hop], { ...ladder, wantsV2Api }, current.from) };
 }
 
 /**
@@ -238,7 +255,7 @@ function withUnfinished({ upgrade, surveys }: UpgradeFacts, hops: readonly Hop[]
     v2Api: known.some(({ v2Api }) => v2Api),
   };
   if (next === undefined) return [finish];
-  const isForSnapshot = next.kind === 'restart' && !next.v2Api && !next.deletesV2Keys;
+  const isForSnapshot = next.kind === 'restart' && !next.v2Api && next.turnsV2Api === undefined;
   return isForSnapshot && finish.raftSnapshot ? [finish, ...later] : [finish, next, ...later];
 }
 
@@ -281,17 +298,19 @@ function describeHop(hop: Hop, names: string): string {
   if (kind === 'finish')
     return `wait until every member is healthy with ${to} and reports the cluster version ${clusterVersion}`;
   if (hop.replaces) return `${from} to ${to}: replace one instance at a time (${names})`;
-  const what = kind === 'restart' ? `restart every member with ${to} ${restartReason(hop)}` : `${from} to ${to}`;
+  const what = kind === 'restart' ? `restart every member with ${to}` : `${from} to ${to}`;
   const backup = changesMinor(hop) ? ', after a backup' : '';
   const storage = kind === 'downgrade' ? ` and after every member has the storage version ${clusterVersion}` : '';
   const wait = changesMinor(hop) ? `, then wait until every member reports the cluster version ${clusterVersion}` : '';
   const snapshot = hop.raftSnapshot ? ', then take a raft snapshot on every member' : '';
-  return `${what}${backup}${storage}: one member at a time (${names || 'none is left'})${wait}${snapshot}`;
+  const watch = hop.watchesV2Clients ? 'check for a minute that no client uses the v2 API, then ' : '';
+  return `${watch}${what}${describePurpose(hop)}${backup}${storage}: one member at a time (${names || 'none is left'})${wait}${snapshot}`;
 }
 
-function restartReason({ deletesV2Keys, v2Api }: Hop): string {
-  if (deletesV2Keys) return 'without the v2 API, after its keys are deleted';
-  return v2Api ? 'with the v2 API on' : 'so that it takes a raft snapshot';
+function describePurpose({ kind, deletesV2Keys, turnsV2Api }: Hop): string {
+  if (deletesV2Keys) return ' without the v2 API, after its keys are deleted';
+  if (turnsV2Api !== undefined) return turnsV2Api === 'on' ? ' with the v2 API on' : ' without the v2 API';
+  return kind === 'restart' ? ' so that it takes a raft snapshot' : '';
 }
 
 function refused(reason: string): Planned {

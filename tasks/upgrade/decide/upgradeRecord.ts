@@ -1,9 +1,11 @@
 /** The record of an upgrade after each of its tasks. Pure. */
 import type { UpgradeRecord } from '#model/record/record.ts';
+import { panicsOnV2Requests } from '#model/versions/hops.ts';
 import { isOlderMinor } from '#model/versions/versions.ts';
 import type { ReportedVersion } from '../../../agent/protocol.ts';
 import type { CheckedUpgrade, Hop, UpgradePlan } from '../tasks.ts';
 import { listPatches } from './revival.ts';
+import { deletesV2KeysAgain, hasLeftV2ApiOff } from './v2Api.ts';
 import { findTimeBefore } from './wayBack.ts';
 
 export interface UpgradeBeginning {
@@ -30,10 +32,12 @@ export function buildBegunUpgrade(previous: UpgradeRecord | null, beginning: Upg
     ...(request.until !== undefined && { until: request.until }),
     ...(pauseBetweenMembersSeconds > 0 && { pauseBetweenMembersSeconds }),
     ...(plan.bakeSeconds !== undefined && { bakeSeconds: plan.bakeSeconds }),
+    ...describeV2Api(before, request, plan),
   } as const;
   if (before !== null && request.action === 'rollBack')
     return { ...before, ...kept, to: plan.to, ...(before.current && { current: { ...before.current, back: true } }) };
-  if (before !== null && request.action !== 'upgrade') return { ...before, ...kept, ...resumeForward(before, plan) };
+  if (before !== null && request.action !== 'upgrade')
+    return { ...before, ...kept, v2Keys: resumeV2Keys(before, request), ...resumeForward(before, plan) };
   const { versionChange, downgradedTo } = before ?? {};
   // An unfinished hop of a halted upgrade must be confirmed first.
   const open = before?.endedAt === undefined && before?.current?.back !== true ? before?.current : undefined;
@@ -56,6 +60,21 @@ export function buildBegunUpgrade(previous: UpgradeRecord | null, beginning: Upg
   };
 }
 
+/** A new upgrade keeps `hadV2Api`, because its rollback has to reverse the last hop of the halted one too. */
+function describeV2Api(
+  before: UpgradeRecord | null,
+  { action, v2Api }: CheckedUpgrade,
+  { from, hops }: UpgradePlan,
+): Pick<UpgradeRecord, 'hadV2Api' | 'wantsV2Api'> {
+  const hadV2Api = before !== null && hasLeftV2ApiOff(before) && (action !== 'upgrade' || !panicsOnV2Requests(from));
+  const wantsV2Api = v2Api === true || (action === 'rollBack' && hops.at(-1)?.v2Api === true);
+  return { ...(hadV2Api && { hadV2Api }), ...(wantsV2Api && { wantsV2Api }) };
+}
+
+function resumeV2Keys({ v2Keys }: UpgradeRecord, request: CheckedUpgrade): UpgradeRecord['v2Keys'] {
+  return v2Keys === 'deleted' && deletesV2KeysAgain(request) ? 'delete' : v2Keys;
+}
+
 /** Each execution records its own. An operator who resumes or reverses an upgrade is not bound by its time. */
 function withoutOptions(record: UpgradeRecord): UpgradeRecord {
   const {
@@ -74,7 +93,15 @@ function resumeForward({ current }: UpgradeRecord, { hops, to }: UpgradePlan): P
   return { to, current: { from: current.from, to: current.to } };
 }
 
-export function withHop(record: UpgradeRecord, { kind, from, to, deletesV2Keys }: Hop): UpgradeRecord {
+/** The first hop that changes the v2 API shows whether the members served it before the upgrade. */
+function withV2History(record: UpgradeRecord, { kind, turnsV2Api }: Hop): UpgradeRecord {
+  if (turnsV2Api === 'off') return { hadV2Api: true, ...record };
+  return turnsV2Api === 'on' && kind === 'restart' && !record.wantsV2Api ? { hadV2Api: false, ...record } : record;
+}
+
+export function withHop(before: UpgradeRecord, hop: Hop): UpgradeRecord {
+  const { kind, from, to, deletesV2Keys } = hop;
+  const record = withV2History(before, hop);
   // During a rollback, the record keeps the original hop until the end, because the rollback may be halted as well.
   if (kind === 'rollBack') return record;
   if (deletesV2Keys) return { ...record, current: { from, to, deletesV2Keys } };

@@ -43,6 +43,8 @@ export const upgradeInput = machineInput({
     ignoreAlarms: field(boolean, 'This execution does not read `upgradeAlarms`. Default: false'),
     until: field(time(), 'Begins no member after this time, and halts. Default: no limit'),
     v2Keys: field(choice(['keep', 'delete']), '`keep` refuses 3.6 while there are v2 keys.', 'keep'),
+    v2Api: field(boolean, 'Turns the v2 API on, or keeps it on, for a target up to 3.5. Default: false'),
+    ignoreV2Clients: field(boolean, 'This execution turns the v2 API off even if clients use it. Default: false'),
   }),
   checked({ to, ...given }, typed): CheckedUpgrade {
     if (given.action !== 'upgrade') refuseWith('anything but a new upgrade', { until: given.until });
@@ -50,8 +52,10 @@ export const upgradeInput = machineInput({
     else if (to === undefined) throw new InputFault('to', 'is missing; set it to the target release');
     const { action, bakeTimeSeconds } = given;
     if (given.ignoreAlarms) refuseWith((nameField) => nameField('ignoreAlarms'), { bakeTimeSeconds });
-    if (action === 'rollBack' || action === 'abandon')
+    if (action === 'rollBack' || action === 'abandon') {
       refuseWith(`the action "${action}", which no alarm halts`, { bakeTimeSeconds });
+      refuseWith(`the action "${action}"`, { v2Api: given.v2Api });
+    }
     const named = Object.keys(typed).filter((name) => given.action !== 'upgrade' && recordedFields.includes(name));
     return { ...given, to: to ?? '', ...(named.length > 0 && { named }) };
   },
@@ -64,8 +68,8 @@ export function withRecordedPause(request: CheckedUpgrade, record: UpgradeRecord
 }
 
 /**
- * Returns what an operator would request in place of a redrive. As with `resume`, the time limit ends, and the consent to
- * delete v2 keys counts only if the upgrade has recorded it.
+ * Returns what an operator would request in place of a redrive. As with `resume`, the time limit ends, the consent to
+ * delete v2 keys counts only if the upgrade has recorded it, and the clients of the v2 API are watched again.
  */
 export function buildRedrivenRequest(
   { execution, request, isAfterLoss }: Omit<RedriveInput<CheckedUpgrade>, 'input'>,
@@ -73,7 +77,9 @@ export function buildRedrivenRequest(
 ): CheckedUpgrade {
   // The first plan has checked the named fields.
   const { named: _, ...checked } = request;
-  const again: CheckedUpgrade = isAfterLoss ? checked : { ...checked, until: undefined, v2Keys: 'keep' };
+  const again: CheckedUpgrade = isAfterLoss
+    ? checked
+    : { ...checked, until: undefined, v2Keys: 'keep', ignoreV2Clients: undefined };
   if (record?.execution !== execution || request.action === 'abandon') return again;
   if (request.action === 'rollBack' && record.current !== undefined) return again;
   // The record has the target and the strategy.

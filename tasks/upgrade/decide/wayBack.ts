@@ -16,6 +16,7 @@ import {
   selectMembers,
   whyNoRollback,
 } from './rollback.ts';
+import { buildV2Return, findReleaseWithoutV2Api } from './v2Api.ts';
 
 /**
  * Returns whether a member may have the hop's new release.
@@ -48,13 +49,14 @@ export function describePointOfNoReturn(hops: readonly Hop[]): string {
 }
 
 /** Returns whether the current hop may have changed something for the clients. */
-export function hasChangedCluster({ current, timesBefore }: UpgradeRecord, reports: readonly MemberReport[]): boolean {
+export function hasChangedCluster(record: UpgradeRecord, reports: readonly MemberReport[]): boolean {
+  const { current, timesBefore } = record;
   if (current === undefined) return false;
   // A downgrade lowers the cluster version before its first member.
   if (isOlderMinor(current.to, current.from)) return true;
-  // The hop that deletes the v2 keys restarts the members with the same release.
+  // The hop that deletes the v2 keys, or turns their API off, restarts the members with the same release.
   return current.from === current.to
-    ? timesBefore?.v2Keys !== undefined
+    ? timesBefore?.v2Keys !== undefined || findReleaseWithoutV2Api(record, reports) !== null
     : hasBegun(current, selectMembers(reports).map(getRelease));
 }
 
@@ -68,10 +70,10 @@ export function withTimeBefore(record: UpgradeRecord, at: string): UpgradeRecord
 /** Returns null if the upgrade has changed nothing. */
 export function chooseWayBack(record: UpgradeRecord, reports: readonly MemberReport[]): WayOut | null {
   const { current, done } = record;
-  if (current === undefined) return leaveEarlierChange(record, done.at(-1)?.to ?? record.from);
+  if (current === undefined) return leaveEarlierChange(record, done.at(-1)?.to ?? record.from, reports);
   const { from, to, back } = current;
   if (whyNoRollback(current, reports) !== null) return planReturn(record, current);
-  if (!back && !(from !== to && hasChangedCluster(record, reports))) return leaveEarlierChange(record, from);
+  if (!back && !(from !== to && hasChangedCluster(record, reports))) return leaveEarlierChange(record, from, reports);
   // A rollback restarts the member, which stops a cluster that has no other.
   const servesAlone = reports.length === 1 && reports[0]?.description?.phase !== 'crashLooping';
   if (!back && servesAlone && record.strategy === 'replace' && canReturn(current))
@@ -87,10 +89,14 @@ export function chooseWayBack(record: UpgradeRecord, reports: readonly MemberRep
   };
 }
 
-/** The current hop has changed no release, which leaves deleted v2 keys, or an earlier hop. */
-function leaveEarlierChange(record: UpgradeRecord, running: string): WayOut | null {
+/** The current hop has changed no release, which leaves deleted v2 keys, a v2 API that is off, or an earlier hop. */
+function leaveEarlierChange(record: UpgradeRecord, running: string, reports: readonly MemberReport[]): WayOut | null {
   const withV2Keys = record.timesBefore?.v2Keys;
   if (withV2Keys !== undefined && parseMinor(running) === '3.5') return planRestore('the v2 keys', withV2Keys);
+  if (findReleaseWithoutV2Api(record, reports) !== null)
+    return record.current === undefined
+      ? buildV2Return(running)
+      : goBack(`roll back to etcd ${running} with the v2 API`, { action: 'rollBack' });
   const earlier = [record.from, ...record.done.map(({ to }) => to)].findLast((release) => release !== running);
   return earlier === undefined ? null : planReturn(record, { from: earlier, to: running });
 }

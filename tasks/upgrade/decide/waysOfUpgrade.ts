@@ -9,6 +9,7 @@ import { listVoters } from '../../cluster/decide/memberReports.ts';
 import { rebalancingWarning } from './hop.ts';
 import { buildReturn, findCrashingPatch, isLikelyCause } from './revival.ts';
 import { crashesOn, getRelease, listMembersToRevive, selectMembers } from './rollback.ts';
+import { findReleaseWithoutV2Api } from './v2Api.ts';
 import { chooseWayBack, hasChangedCluster } from './wayBack.ts';
 
 const machine = 'RollingUpgrade';
@@ -41,7 +42,8 @@ function listWaysOfRecord(facts: HaltFacts): readonly WayOut[] {
       : [back, { ...resume, isSameAsRedrive: false }, abandon];
   if (isHeldByAlarm || (back.input.action === 'rollBack' && crashesOnNewRelease(upgrade, facts)))
     return [back, resume, abandon];
-  return hasChangedCluster(upgrade, reports) ? [resume, back, abandon] : [resume, abandon];
+  const isChanged = hasChangedCluster(upgrade, reports) || findReleaseWithoutV2Api(upgrade, reports) !== null;
+  return isChanged ? [resume, back, abandon] : [resume, abandon];
 }
 
 /** Returns the way back if it brings a lost quorum back. Unlike a recovery, it keeps every write. */

@@ -17,7 +17,7 @@ import type { StatusFacts } from '../facts.ts';
 import { findPatchInStatus, findReturnWays } from './crashingPatch.ts';
 import { describeLossUnderClosedLock } from './lostUnderLock.ts';
 import { listReports } from './memberReports.ts';
-import { findWayToOneRelease } from './mixedReleases.ts';
+import { listWaysAfterAbandonment } from './mixedReleases.ts';
 import { listWaysWithoutHalt } from './waysWithoutHalt.ts';
 
 interface Halt {
@@ -101,7 +101,7 @@ export function findWaysOut(facts: StatusFacts): readonly WayOut[] {
 function listOtherWays(facts: StatusFacts): readonly WayOut[] {
   const { lock, holderEnded } = facts;
   if (lock?.holder !== undefined && holderEnded) return listWaysOfHalt(facts, lock);
-  return [...listWayBackAfterStop(facts), ...listWaysWithoutHalt(facts), ...findWayToOneRelease(facts)];
+  return [...listWayBackAfterStop(facts), ...listWaysWithoutHalt(facts), ...listWaysAfterAbandonment(facts)];
 }
 
 /** An upgrade can take minutes to notice that its release crashes, or hours in a pause. Its halt would advise this too. */

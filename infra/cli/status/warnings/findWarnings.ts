@@ -12,6 +12,7 @@ import { warnOfLargeLog } from '../problems/largeLog.ts';
 import { warnOfGivenUpRegions } from '../problems/lostRegions.ts';
 import { warnOfLoss } from '../problems/lostUnderLock.ts';
 import { warnOfSlowMembers } from '../problems/sickMembers.ts';
+import { warnOfV2Api } from '../problems/v2Api.ts';
 import { warnOfGaps } from './archiveGaps.ts';
 import { authWarnings } from './authWarnings.ts';
 import { warnOfCrashes } from './crashWarnings.ts';
@@ -31,6 +32,7 @@ export function warningsOf(facts: StatusFacts): readonly Warning[] {
     ...warnOfCrashes(facts),
     ...warnOfLargeLog(facts),
     ...warnOfOversize(facts),
+    ...warnOfV2Api(facts),
     ...authWarnings(facts),
     ...warnOfAuthorityRotation(facts),
     ...warnOfSlowMembers(facts),

@@ -84,7 +84,7 @@ test('each hop has its requirements', () => {
     ...['3.1 raftSnapshot', '3.1 v3Key'],
     '3.3 leastPatchWithAuth 3.2.31',
     ...['3.5 authOff', '3.5 raftSnapshot', '3.5 v3Key'],
-    ...['3.6 downgrade', '3.6 emptyV2Store', '3.6 leastPatch 3.5.32', '3.6 raftSnapshot'],
+    ...['3.6 downgrade', '3.6 emptyV2Store', '3.6 leastPatch 3.5.32', '3.6 raftSnapshot', '3.6 v2ApiOff'],
     ...['3.7 downgrade', '3.7 leastPatch 3.6.11', '3.7 raftSnapshot'],
   ]);
 });

@@ -3,7 +3,7 @@
 import { describe, expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
 import { getHopFacts, nextMinor, whyKnownBad } from '#model/versions/hops.ts';
-import { latestPatch } from '#model/versions/minors.ts';
+import { latestPatch, needsV2Flag, servesV2Api } from '#model/versions/minors.ts';
 import { compareVersions, type Minor, minors, parseMinor } from '#model/versions/versions.ts';
 import type { LadderFacts } from '../../../../tasks/upgrade/decide/hop.ts';
 import { planLadder } from '../../../../tasks/upgrade/decide/ladder.ts';
@@ -194,6 +194,7 @@ describe('the upgrade path', () => {
       ['leastPatch', 'met'],
       ['raftSnapshot', 'planned'],
       ['emptyV2Store', 'planned'],
+      ['v2ApiOff', 'met'],
     ]);
     for (const { reason, source } of hop?.gates ?? [])
       expect([reason, source].map(({ length }) => length > 9)).toEqual([true, true]);
@@ -261,7 +262,7 @@ test('a release in between is one that needs no patch after it', () => {
 test('a halted hop is finished without a patch or a restart before it', () => {
   const more = { deletesV2Keys: true, bornAt: '3.4.45' };
   expect(hops(['3.5.31', '3.6.17'], '3.6.17', more)).toMatchObject([
-    { kind: 'minor', gates: [{ gate: 'leastPatch', state: 'planned' }, {}, {}] },
+    { kind: 'minor', gates: [{ gate: 'leastPatch', state: 'planned' }, {}, {}, {}] },
   ]);
 });
 
@@ -285,4 +286,22 @@ test.each([
 
 test('2.3.7 goes to 3.0 in one hop, without the newest patch release of 2.3', () => {
   expect(hops(three('2.3.7'), '3.0.17')).toMatchObject([{ kind: 'minor', from: '2.3.7', to: '3.0.17' }]);
+});
+
+test('no plan lets a member serve the v2 API in the hop to 3.6, and each step that turns it off is marked', () => {
+  const v2Keys = fc.constantFrom(null, [], ['/a']);
+  const from = fc.constantFrom('2.3.8', '3.3.27', '3.4.45', '3.5.31', '3.5.36');
+  forMany(300, from, v2Keys, fc.boolean(), fc.boolean(), (version, keys, hasFlag, deletesV2Keys) => {
+    const v2Api = hasFlag && needsV2Flag(version);
+    let serves = servesV2Api(version, v2Api);
+    const ladder = planLadder(
+      facts(three(version), { v2Keys: serves ? (keys ?? []) : null, v2Api, deletesV2Keys }),
+      '3.7.4',
+    );
+    for (const hop of ladder.verdict === 'planned' ? ladder.hops : []) {
+      if (hop.to.startsWith('3.6.')) expect(serves).toBe(false);
+      expect(hop.turnsV2Api === 'off').toBe(serves && !servesV2Api(hop.to, hop.v2Api));
+      serves = servesV2Api(hop.to, hop.v2Api);
+    }
+  });
 });

@@ -1,0 +1,30 @@
+/** The words for clients that use the v2 API, or may use it. Pure. */
+
+import type { V2Use } from '#model/reports/v2Use.ts';
+
+const override = 'To turn the API off although its clients then fail, add "ignoreV2Clients": true';
+
+/**
+ * @param changedKeys null: unknown
+ * @param period completes "clients have used the v2 API"
+ */
+export function describeV2Use(uses: readonly V2Use[], changedKeys: readonly string[] | null, period: string): string {
+  const counts = uses.map(
+    ({ member, requests, watchers }) => `${member} (requests: ${requests}, watchers: ${watchers})`,
+  );
+  return [
+    `clients have used the v2 API ${period}, on ${counts.join(', ')}`,
+    describeChanges(changedKeys),
+    'Move these clients to the v3 API, or stop them',
+    override,
+  ].join('. ');
+}
+
+function describeChanges(keys: readonly string[] | null): string {
+  if (keys === null) return 'It is unknown which keys have changed';
+  return keys.length === 0 ? 'No key has changed' : `These keys have changed: ${keys.join(', ')}`;
+}
+
+export function describeUnknownV2Use(reasons: readonly string[]): string {
+  return `it is unknown whether clients use the v2 API, which the upgrade would turn off: ${reasons.join('; ')}`;
+}
