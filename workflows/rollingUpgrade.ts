@@ -107,7 +107,7 @@ function createStates(machine: MachineScope, props: RollingUpgradeProps) {
   const report = '$.report';
   return {
     ...createLockStates(machine, { purpose: 'RollingUpgrade', leaseSeconds, allowsJoining: false, resumes: true }),
-    checkRequest: step(machine, 'Check the request', 'checkUpgrade', { request: '$.input' }, request),
+    checkRequest: step(machine, 'Check the request', 'checkUpgrade', { execution, request: '$.input' }, request),
     plan: step(machine, stateNames.planUpgrade, 'planUpgrade', { execution, request }, '$.plan'),
     begin: step(machine, 'Begin the upgrade', 'beginUpgrade', { ...holder, request, plan: '$.plan' }),
     // The plan cannot decide this: a task of a stopped execution can change the group until the lock is taken.

@@ -50,7 +50,7 @@ export function rotateInstances(machine: MachineScope, props: ClusterTimes): ICh
   const { scope } = machine;
   const holder: LockHolderPaths = { execution, token, leaseSeconds };
 
-  const check = step(machine, 'Check the request', 'checkRotation', { request: '$.input' }, '$.request');
+  const check = step(machine, 'Check the request', 'checkRotation', { execution, request: '$.input' }, '$.request');
   const plan = step(machine, 'Plan the rotation', 'planRotation', { execution, request: '$.request' }, '$.plan');
   // A Parallel state of one branch: a single Catch covers all work under the lock.
   const replace = new Parallel(scope, 'Replace the instances', { resultPath: JsonPath.DISCARD });

@@ -33,6 +33,18 @@ export function time(nowMs?: number) {
   return reader<string>(allowed, (value) => readTime(isNow(value) ? '0s ago' : value, nowMs));
 }
 
+/**
+ * Returns the end of an operation's time, in ISO 8601 in UTC.
+ * @param nowMs without it, a time that has passed is accepted
+ */
+export function timeLimit(nowMs?: number) {
+  return reader<string>('a future time with its zone, such as "2030-12-17T14:02:10Z"', (value) => {
+    const limit = readTime(isNow(value) ? '0s ago' : value);
+    if (limit instanceof Wrong || nowMs === undefined || Date.parse(limit) > nowMs) return limit;
+    return new Wrong(`That time has passed: it is now ${new Date(nowMs).toISOString()}.`);
+  });
+}
+
 /** For readers that accept a time among other values. */
 export function readTime(value: unknown, nowMs?: number): string | Wrong {
   if (typeof value !== 'string' && typeof value !== 'number') return new Wrong();

@@ -1,4 +1,5 @@
 /** The Lambda function of RotateInstances and Maintenance. */
+import { chooseInputTimeMs } from '../executions/decide/executionNames.ts';
 import { maintenance } from '../maintenance/index.ts';
 import { dispatch, type HandlersOf, type TaskEvent } from '../steps/dispatch.ts';
 import * as resumable from '../steps/resumable.ts';
@@ -16,7 +17,8 @@ const tasks: HandlersOf<'rotation'> = {
   ...underLock,
   ...resumable,
   ...maintenance,
-  checkRotation: async ({ request }) => rotationInput.read(request),
+  checkRotation: async ({ execution, request }) =>
+    rotationInput.read(request, chooseInputTimeMs(execution, Date.now())),
   checkRotationRedrive,
   planRotation: warnOfClients(planRotation, ({ order }) => order.map(({ instanceId }) => instanceId)),
   beginRotation: withTrialCleanUp(replacement.beginRotation),

@@ -6,7 +6,7 @@ import { lockAccess, type Permissions, watchAccess } from '../permissions.ts';
 import type { AgentTask, Caught, LockHolder, RedriveInput } from '../sharedTasks.ts';
 
 export interface RotationTasks {
-  checkRotation: { input: { request: unknown }; output: CheckedRotation };
+  checkRotation: { input: { execution: string; request: unknown }; output: CheckedRotation };
   checkRotationRedrive: { input: RedriveInput<CheckedRotation>; output: CheckedRotation };
   planRotation: { input: { execution: string; request: CheckedRotation }; output: RotationPlan };
   beginRotation: { input: BeginRotationInput; output: { instances: readonly string[] } };

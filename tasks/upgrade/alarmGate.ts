@@ -59,7 +59,7 @@ export async function gatePlan(
     ...warnOfSlowAlarms(states, bakeSeconds),
     ...warnOfShortWindow(gate, plan.order.length),
   ];
-  return withWarnings(withBakeTimes(plan, request, { ...gate, bakeSeconds }, Date.now()), warnings);
+  return withWarnings(withBakeTimes(plan, { ...gate, bakeSeconds }), warnings);
 }
 
 /**

@@ -13,6 +13,7 @@ import { warnOfWaitingPatch } from '../maintenance/decide/facts.ts';
 import type { Handler } from '../operations.ts';
 import { gatePlan } from './alarmGate.ts';
 import { withWarnings } from './decide/summaries.ts';
+import { warnOfTimeLimit } from './decide/upgradeDuration.ts';
 import { upgradeProblems } from './decide/upgradeFacts.ts';
 import { planAbandonment, planUpgrade } from './decide/upgradePlan.ts';
 import { addObtainableReleases } from './obtainableReleases.ts';
@@ -53,7 +54,7 @@ export const handler: Handler<'planUpgrade'> = async ({ execution, request }) =>
   // After a redrive or a lost instance, the hop's own watch is enough.
   if (plan.hops[0]?.watchesV2Clients && facts.upgrade?.execution !== execution)
     await refuseV2Clients(stayingIds(facts.groups), execution);
-  return gated;
+  return withWarnings(gated, warnOfTimeLimit(gated, request, Date.now()));
 };
 
 /** Plans to abandon a halted upgrade. It needs no answer from members, so that it works in every state of them. */

@@ -7,6 +7,7 @@ import { readGroups } from '../aws/group.ts';
 import { audit, readUpgrade } from '../aws/record.ts';
 import { warnOfMissingData } from '../cluster/decide/alarmStates.ts';
 import { warnOfZones } from '../cluster/decide/zones.ts';
+import { chooseInputTimeMs } from '../executions/decide/executionNames.ts';
 import { withSummary } from '../executions/decide/withSummary.ts';
 import { requireResumable } from '../halts/checkRedrive.ts';
 import { renewLease } from '../lock/lease.ts';
@@ -28,7 +29,7 @@ import { refuseLateV2Clients } from './v2Clients.ts';
 
 /** @throws InputFault */
 export const checkUpgrade: Handler<'checkUpgrade'> = async (input) => {
-  const request = upgradeInput.read(input.request);
+  const request = upgradeInput.read(input.request, chooseInputTimeMs(input.execution, Date.now()));
   return request.action === 'resume' ? withRecordedPause(request, await readUpgrade()) : request;
 };
 

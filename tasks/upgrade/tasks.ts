@@ -6,7 +6,7 @@ import { type CheckedRotation, replacementTasks } from '../rotation/tasks.ts';
 import type { AgentTask, HealthReport, LockHolder, NextMember, RedriveInput } from '../sharedTasks.ts';
 
 export interface UpgradeTasks {
-  checkUpgrade: { input: { request: unknown }; output: CheckedUpgrade };
+  checkUpgrade: { input: { execution: string; request: unknown }; output: CheckedUpgrade };
   checkUpgradeRedrive: { input: RedriveInput<CheckedUpgrade>; output: CheckedUpgrade };
   planUpgrade: { input: { execution: string; request: CheckedUpgrade }; output: UpgradePlan };
   beginUpgrade: { input: LockHolder & { request: CheckedUpgrade; plan: UpgradePlan }; output: { beganAt: string } };

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, jest, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
 import type { MemberChoice } from '../../tasks/upgrade/tasks.ts';
 import { createdCluster, sdkOptions, succeeds, type TestCluster } from '../cluster/support/cluster.ts';
-import { eventsOf, startUpgrade, upgrade } from '../cluster/support/executions.ts';
+import { eventsOf, runnerOf, starterOf, startUpgrade, upgrade } from '../cluster/support/executions.ts';
 import { type LastingFault, pause } from '../cluster/support/instanceFaults.ts';
 import { beforeState } from '../cluster/support/lambdas.ts';
 
@@ -86,4 +86,19 @@ test.each([
   expect([...new Set(reason?.match(/\bi-[0-9a-f]+/g))]).toEqual([hung]);
   expect(await readVersions()).toContain(to === older ? newer : older);
   await succeeds(cluster.ended(execution));
+});
+
+test('no operation accepts a time limit that has passed, and an upgrade warns of one that it may exceed', async () => {
+  const inSeconds = (seconds: number) => new Date(Date.now() + seconds * 1_000).toISOString();
+  const to = await chooseOtherRelease();
+  const inputs = { RollingUpgrade: { to }, RotateInstances: { reason: 'a test' }, Maintenance: {} };
+  for (const [machine, input] of Object.entries(inputs)) {
+    const ended = await runnerOf(starterOf(machine))(cluster, { ...input, until: inSeconds(-1), dryRun: true });
+    expect([machine, ended.error, ended.cause]).toEqual([machine, 'InvalidInput', expect.stringContaining('until')]);
+  }
+  const readWarnings = async (until: string) =>
+    JSON.parse((await succeeds(upgrade(cluster, { to, until, dryRun: true }))).output ?? '').warnings ?? [];
+  const [soon, late] = [inSeconds(20), inSeconds(86_400)];
+  expect(await readWarnings(soon)).toContainEqual(expect.stringContaining(soon));
+  expect(await readWarnings(late)).not.toContainEqual(expect.stringContaining(late));
 });

@@ -6,10 +6,15 @@ import { awaitEnd, awaitSuccess, type Cluster, start, states } from './cluster.t
 import { readAwsTime } from './keys.ts';
 import { until } from './progress.ts';
 
+/** An upgrade refuses a time that has passed, so this one has to outlast the cold start of its first task. */
+const limitSeconds = 20;
+
 /** @throws Error if the upgrade does not halt, or does not succeed after its redrive */
 export async function upgradeWithRedrive(cluster: Cluster, to: string): Promise<void> {
-  // This time is over before the first member's turn. A failed redrive therefore leaves all members as they were.
-  const executionArn = await start(cluster, 'RollingUpgrade', { to, until: await readAwsTime(cluster) });
+  // The pause makes this time end before the second member's turn at the latest.
+  const limit = new Date((await readAwsTime(cluster)).getTime() + limitSeconds * 1_000);
+  const input = { to, until: limit, pauseBetweenMembersSeconds: limitSeconds };
+  const executionArn = await start(cluster, 'RollingUpgrade', input);
   const { status, error, cause } = await awaitEnd(cluster, executionArn);
   if (error !== ('TimeIsUp' satisfies FaultName))
     throw new Error(`the execution ${executionArn} had to halt, but ended with ${error ?? status}: ${cause ?? ''}`);

@@ -20,3 +20,11 @@ export const isTakeBack = (execution: string): boolean =>
 export function getMachineName(execution: string): string {
   return execution.split(':').at(-2)?.split('-').at(-1) ?? '';
 }
+
+/**
+ * Returns the time by which an execution's input is judged; undefined for a step of Maintenance. The window can end
+ * while such a step starts, which then ends as at any later moment.
+ */
+export function chooseInputTimeMs(execution: string, nowMs: number): number | undefined {
+  return isOwnStep(execution) ? undefined : nowMs;
+}

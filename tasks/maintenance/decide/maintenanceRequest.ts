@@ -1,7 +1,7 @@
 /** The input of Maintenance. Pure. */
 import { field, InputFault, machineInput, refuseWith } from '../../input/machineInput.ts';
 import { boolean } from '../../input/readers.ts';
-import { time } from '../../input/timeReaders.ts';
+import { timeLimit } from '../../input/timeReaders.ts';
 import type { Run } from '../tasks.ts';
 import { dayMs, openUntil } from './window.ts';
 
@@ -9,9 +9,9 @@ const usualHours = 4;
 
 export const maintenanceInput = machineInput({
   example: { dryRun: true },
-  fields: () => ({
+  fields: (nowMs) => ({
     dryRun: field(boolean, 'Only checks what is pending, for the status, the event and the alarm.', false),
-    until: field(time(), `No member is begun after this time. Default: in ${usualHours} hours`),
+    until: field(timeLimit(nowMs), `No member is begun after this time. Default: in ${usualHours} hours`),
     scheduled: field(boolean, 'Works only while `maintenanceWindow` is open. Otherwise it is a dry run.', false),
   }),
   checked(given) {

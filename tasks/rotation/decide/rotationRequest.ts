@@ -3,7 +3,7 @@
 import * as v from 'valibot';
 import { dryRun, field, InputFault, machineInput, pauseBetweenMembersSeconds } from '../../input/machineInput.ts';
 import { boolean, list, name } from '../../input/readers.ts';
-import { time } from '../../input/timeReaders.ts';
+import { timeLimit } from '../../input/timeReaders.ts';
 import type { CheckedRotation } from '../tasks.ts';
 
 const longestReason = 256;
@@ -13,7 +13,7 @@ const ids = `"all", or a list of 1 to ${mostInstances} different instance ids`;
 
 export const rotationInput = machineInput({
   example: { reason: 'new machine image', dryRun: true },
-  fields: () => ({
+  fields: (nowMs) => ({
     reason: field(
       v.pipe(v.string(text), v.regex(/\S/, text), v.maxLength(longestReason, text)),
       'Required. The same reason resumes a halted rotation.',
@@ -27,7 +27,7 @@ export const rotationInput = machineInput({
       ),
       'The instances to replace. Default: all',
     ),
-    until: field(time(), 'Begins no instance after this time, and succeeds. Default: no limit'),
+    until: field(timeLimit(nowMs), 'Begins no instance after this time, and succeeds. Default: no limit'),
     newImage: field(
       boolean,
       'Tries the [newest image](maintenance.md#images) first. Needs `maintenanceWindow`. Default: false',

@@ -45,12 +45,7 @@ export function chooseBakeSeconds(
 }
 
 /** Returns the plan of an upgrade that watches the alarms. */
-export function withBakeTimes(
-  plan: UpgradePlan,
-  { until }: CheckedUpgrade,
-  gate: AlarmGate,
-  nowMs: number,
-): UpgradePlan {
+export function withBakeTimes(plan: UpgradePlan, gate: AlarmGate): UpgradePlan {
   const { alarms, bakeSeconds } = gate;
   const [first] = plan.hops;
   const isBegun =
@@ -68,12 +63,7 @@ export function withBakeTimes(
   const notes = [
     `after each member, also the last, it watches ${nameAlarms(alarms)} for a bake time of ${formatSeconds(bakeSeconds)}`,
   ];
-  const isLate = until !== undefined && nowMs + estimatedSeconds * 1_000 > Date.parse(until);
-  const warning = `with its bake times, the upgrade takes about ${formatSeconds(estimatedSeconds)}, but it begins no member after ${until}`;
-  return withWarnings(
-    { ...plan, estimates, estimatedSeconds, bakeSeconds, alarmNotes: notes },
-    isLate ? [warning] : [],
-  );
+  return { ...plan, estimates, estimatedSeconds, bakeSeconds, alarmNotes: notes };
 }
 
 /** Returns the plan of an upgrade that reads none of the cluster's alarms. */

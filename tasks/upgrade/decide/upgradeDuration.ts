@@ -1,6 +1,7 @@
 /** Estimates the duration of an upgrade, in seconds. None of these times was measured on AWS. Pure. */
 
 import { v2WatchSeconds } from '#model/reports/v2Use.ts';
+import { formatSeconds } from '../../cluster/decide/alarmStates.ts';
 import { estimateMemberSeconds, type MemberDurationFacts } from '../../cluster/decide/memberDuration.ts';
 import type { CheckedUpgrade, Hop, HopEstimate, UpgradePlan } from '../tasks.ts';
 import { chooseJoinStart } from './admission.ts';
@@ -50,4 +51,16 @@ export function sumSeconds(estimates: readonly HopEstimate[]): number {
       otherSeconds,
     ])
     .reduce((sum, seconds) => sum + seconds, 0);
+}
+
+/** The duration is only an estimate, so an upgrade that may not end in time is not refused. */
+export function warnOfTimeLimit(
+  { estimatedSeconds }: UpgradePlan,
+  { until }: CheckedUpgrade,
+  nowMs: number,
+): readonly string[] {
+  if (until === undefined || estimatedSeconds === 0 || nowMs + estimatedSeconds * 1_000 <= Date.parse(until)) return [];
+  return [
+    `the upgrade takes about ${formatSeconds(estimatedSeconds)}, but it begins no member after ${until}. It then halts, and keeps the lock`,
+  ];
 }

@@ -11,7 +11,7 @@ import {
   refuseWith,
 } from '../../input/machineInput.ts';
 import { boolean, choice } from '../../input/readers.ts';
-import { duration, time } from '../../input/timeReaders.ts';
+import { duration, timeLimit } from '../../input/timeReaders.ts';
 import { wantedVersion } from '../../input/versionReaders.ts';
 import type { RedriveInput } from '../../sharedTasks.ts';
 import type { CheckedUpgrade } from '../tasks.ts';
@@ -21,7 +21,7 @@ const recordedFields: readonly string[] = ['strategy', 'pauseBetweenMembersSecon
 
 export const upgradeInput = machineInput({
   example: { to: 'latest', dryRun: true },
-  fields: () => ({
+  fields: (nowMs) => ({
     to: field(wantedVersion, 'The target. Required for `upgrade`. Only `X.Y.Z` can be a downgrade.'),
     action: field(
       choice(['upgrade', 'resume', 'rollBack', 'abandon']),
@@ -41,7 +41,7 @@ export const upgradeInput = machineInput({
       'How long it watches `upgradeAlarms` after each member. Default: the setting',
     ),
     ignoreAlarms: field(boolean, 'This execution does not read `upgradeAlarms`. Default: false'),
-    until: field(time(), 'Begins no member after this time, and halts. Default: no limit'),
+    until: field(timeLimit(nowMs), 'Begins no member after this time, and halts. Default: no limit'),
     v2Keys: field(choice(['keep', 'delete']), '`keep` refuses 3.6 while there are v2 keys.', 'keep'),
     v2Api: field(boolean, 'Turns the v2 API on, or keeps it on, for a target up to 3.5. Default: false'),
     ignoreV2Clients: field(boolean, 'This execution turns the v2 API off even if clients use it. Default: false'),

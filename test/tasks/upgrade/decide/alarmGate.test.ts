@@ -13,6 +13,7 @@ import {
   withoutBakeTimes,
 } from '../../../../tasks/upgrade/decide/alarmGate.ts';
 import { summarizePlan } from '../../../../tasks/upgrade/decide/summaries.ts';
+import { warnOfTimeLimit } from '../../../../tasks/upgrade/decide/upgradeDuration.ts';
 import { planUpgrade } from '../../../../tasks/upgrade/decide/upgradePlan.ts';
 import { upgradeInput } from '../../../../tasks/upgrade/decide/upgradeRequest.ts';
 import { partly } from '../../../partly.ts';
@@ -58,17 +59,17 @@ test.each<[object, AlarmGate | undefined]>([
 test('the plan counts the bake times, names the last rollback, and warns if they exceed its time', () => {
   const [plain, request] = plan(['3.5.36', '3.5.36', '3.5.36'], { to: '3.6.17' });
   const until = new Date(600_000).toISOString();
-  const baked = withBakeTimes(plain, { ...request, until }, gate, 0);
+  const baked = withBakeTimes(plain, gate);
   expect(baked.estimatedSeconds - plain.estimatedSeconds).toBe(900 * plain.hops.length);
   expect(summarizePlan(baked, request)).toMatch(/"errors".*no rollback once it runs etcd 3.6.17/);
-  expect(baked.warnings?.join()).toContain(until);
+  expect(warnOfTimeLimit(baked, { ...request, until }, 0).join()).toContain(until);
 });
 
 test('of two hops, only the one that has begun repeats one bake time', () => {
   const [plain, request] = plan(['3.5.36', '3.5.2', '3.5.2'], { to: '3.6.17' });
-  const baked = withBakeTimes(plain, { ...request, until: new Date(86_400_000).toISOString() }, gate, 0);
+  const baked = withBakeTimes(plain, gate);
   expect(baked.estimatedSeconds - plain.estimatedSeconds).toBe((1 + 2 + 3) * gate.bakeSeconds);
-  expect(baked.warnings ?? []).toEqual(plain.warnings ?? []);
+  expect(warnOfTimeLimit(baked, { ...request, until: new Date(86_400_000).toISOString() }, 0)).toEqual([]);
 });
 
 test('a new upgrade does not inherit the bake time of the last one', () => {
