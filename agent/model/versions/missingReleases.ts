@@ -1,5 +1,5 @@
 /** Words why releases cannot be installed, and what to do. Plans, tasks and agents all use this text. Pure. */
-import { type Arch, officialUrl } from './releases.ts';
+import { type Arch, officialSha256, officialUrl } from './releases.ts';
 
 /** Why an official release cannot be installed. */
 export type Obstacle =
@@ -44,8 +44,9 @@ export function explainMissingReleases(missing: readonly MissingRelease[], bucke
   const uploads = select('noChecksum', 'unreachable');
   if (uploads.length > 0) {
     const canWait = select('noChecksum').length === 0;
+    const risk = uploads.every(isPinned) ? '' : ', which trusts a download without a pinned SHA-256';
     lines.push(
-      `${canWait ? 'Wait until GitHub can be reached, or upload' : 'Upload'} each archive with this command, which trusts what it downloads:`,
+      `${canWait ? 'Wait until GitHub can be reached, or upload' : 'Upload'} each archive with this command${risk}:`,
       ...formatUploadCommands(uploads, folder),
       'A local cluster takes the binary from ETCD_BINARIES instead.',
     );
@@ -53,18 +54,24 @@ export function explainMissingReleases(missing: readonly MissingRelease[], bucke
   return [...lines, 'Then start the operation again'].join('\n');
 }
 
+const isPinned = ({ version, arch }: MissingRelease): boolean => officialSha256(version, arch) !== null;
+
 /** Returns a loop for each architecture, since a command for each release could exceed the length of a cause. */
 function formatUploadCommands(releases: readonly MissingRelease[], folder: string): readonly string[] {
   return [...new Set(releases.map(({ arch }) => arch))].map((arch) => {
-    const versions = releases.filter((release) => release.arch === arch).map(({ version }) => version);
+    const ofArch = releases.filter((release) => release.arch === arch);
+    const pins = ofArch.filter(isPinned).map(({ version }) => `${version}) echo ${officialSha256(version, arch)};;`);
+    // Unlike sha256sum, this also exists on macOS.
+    const calculate = 'openssl dgst -sha256 -r $f';
+    // The agents check an archive against the uploaded SHA-256, so a pin must not be replaced by that of the download.
+    const printSum = pins.length === 0 ? calculate : `case $v in ${pins.join(' ')} *) ${calculate};; esac`;
     const steps = [
       `f=etcd-v$v-linux-${arch}.tar.gz`,
       `curl -fLO ${officialUrl('$v', arch)}`,
-      // Unlike sha256sum, this also exists on macOS.
-      'openssl dgst -sha256 -r $f > $f.sha256',
+      `${printSum} > $f.sha256`,
       `aws s3 cp $f ${folder}`,
       `aws s3 cp $f.sha256 ${folder}`,
     ];
-    return `for v in ${versions.join(' ')}; do ${steps.join(' && ')}; done`;
+    return `for v in ${ofArch.map(({ version }) => version).join(' ')}; do ${steps.join(' && ')}; done`;
   });
 }

@@ -4,15 +4,15 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { explainMissingReleases, type Obstacle } from '#model/versions/missingReleases.ts';
-import { officialUrl } from '#model/versions/releases.ts';
+import { officialSha256, officialUrl } from '#model/versions/releases.ts';
 import { bucketKeys } from '../../../../agent/protocol.ts';
 import { newFolder } from '../../../folders.ts';
 import { testIf } from '../../../jest/lifecycle.ts';
 
 const versions = ['3.1.20', '3.2.32'];
-const listCommands = (obstacle: Obstacle) =>
+const listCommands = (obstacle: Obstacle, missing = versions) =>
   explainMissingReleases(
-    versions.map((version) => ({ version, arch: 'amd64', obstacle, detail: '' })),
+    missing.map((version) => ({ version, arch: 'amd64', obstacle, detail: '' })),
     'own',
   )
     .split('\n')
@@ -33,4 +33,11 @@ testIf(!spawnSync('openssl', ['version']).error)('the pasted command puts each r
 
 test.each(['rejected', 'notPublished'] as const)('no command uploads a release that is %s', (obstacle) => {
   expect(listCommands(obstacle)).toEqual([]);
+});
+
+test('the pasted command uploads the pin of a release, and not the SHA-256 of what it has downloaded', () => {
+  const [cwd, version] = [newFolder(), '3.6.14'];
+  execFileSync('sh', ['-c', [fakes, ...listCommands('unreachable', [version])].join('\n')], { cwd });
+  const sum = join(cwd, 's3:/own', `${bucketKeys.etcdRelease(version, 'amd64')}.sha256`);
+  expect(readFileSync(sum, 'utf8').trim()).toBe(officialSha256(version, 'amd64'));
 });
