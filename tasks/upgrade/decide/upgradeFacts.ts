@@ -9,6 +9,7 @@ import { compareVersions, isOlderMinor, type Minor, parseMinor } from '#model/ve
 import type { Survey } from '../../../agent/protocol.ts';
 import { type ClusterFacts, type MemberSurvey, toReports } from '../../cluster/decide/clusterFacts.ts';
 import { clockProblems, linkProblems, type Problems, passingProblems } from '../../cluster/decide/clusterProblems.ts';
+import { areSwitchedOff, switchedOffText } from '../../cluster/decide/groupInstances.ts';
 import { dataProblems, type MemberReport } from '../../cluster/decide/memberReports.ts';
 import { lockProblems } from '../../lock/decide/lockRules.ts';
 import { preflightProblems, processProblems } from '../../rotation/decide/rotationPreflight.ts';
@@ -53,6 +54,8 @@ export function upgradeProblems(
 ): Problems {
   const { bootstrap, rotation, upgrade, surveys } = facts;
   const reports = toReports(surveys);
+  // Without members, every member would seem to run the target.
+  if (areSwitchedOff(facts.groups)) return { lasting: [switchedOffText, ...lockProblems(facts)], passing: [] };
   // A rollback does not depend on disk space or clocks: it uses releases that are installed already.
   if (action === 'rollBack') {
     const replaces = upgrade?.current !== undefined && listInstancesToReplace(upgrade.current, reports).length > 0;

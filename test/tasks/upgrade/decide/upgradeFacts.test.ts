@@ -71,3 +71,12 @@ test.each([
   const { passing } = upgradeProblems(factsOf(members), { strategy: 'inPlace', action: 'upgrade' });
   expect(passing.filter((problem) => problem.includes('reports the cluster version'))).toHaveLength(count);
 });
+
+test.each(['upgrade', 'resume', 'rollBack'] as const)(
+  'a cluster that is switched off refuses the action %s',
+  (action) => {
+    const facts = factsOf([]);
+    const groups = facts.groups.map((group) => ({ ...group, desiredCapacity: 0, instances: [] }));
+    expect(upgradeProblems({ ...facts, groups }, { action, strategy: 'inPlace' }).lasting.join()).toContain('capacity');
+  },
+);
