@@ -28,6 +28,8 @@ export interface LinkedMember extends PeerReport {
   /** Its id in etcd. */
   readonly id: string;
   readonly isLearner?: boolean;
+  /** Its agent's answer, which is newer than its judgement of the ports. */
+  readonly seesNoLeader?: boolean | undefined;
 }
 
 const probeAnswers: Readonly<Record<PortState, Answer>> = {
@@ -59,8 +61,14 @@ export function listLinks(members: readonly LinkedMember[]): readonly Link[] {
   );
 }
 
-/** Returns whether a member's etcd has answered on its peer port for a while. Its own agent knows best about a restart. */
+/** Returns whether a member serves while not even its own agent reaches its peer port, as behind a firewall on its host. */
+export function isClosedOnHost(member: LinkedMember): boolean {
+  return judgeProbe(member, member.id) === 'no' && !member.seesNoLeader;
+}
+
+/** Returns whether a member's etcd has listened on its peer port for a while. Its own agent knows best about a restart. */
 export function isListening(member: LinkedMember, members: readonly LinkedMember[]): boolean {
+  if (isClosedOnHost(member)) return true;
   const witnesses = member.peerPorts === undefined ? members : [member];
   return witnesses.some((witness) => judgeProbe(witness, member.id) === 'yes');
 }

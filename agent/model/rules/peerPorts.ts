@@ -68,17 +68,32 @@ function judgePort(history: ProbeHistory, nowMs: number): PortState | null {
   return answers.tookMs >= slowFromMs ? 'slow' : 'open';
 }
 
+export interface Prober {
+  /** The id of its member. */
+  readonly id: string;
+  /** When its etcd last answered on the client port, and knew a leader. Null: not since that process started. */
+  readonly servedAtMs: number | null;
+}
+
+/** Returns whether etcd still serves, long after its peer port last answered. No restart and no hang explains that. */
+function servesBehindClosedPort({ unanswered }: ProbeHistory, { servedAtMs }: Prober, nowMs: number): boolean {
+  if (unanswered === undefined || servedAtMs === null) return false;
+  return servedAtMs - unanswered.sinceMs >= probeTimeoutMs && nowMs - servedAtMs <= answerValidMs;
+}
+
 /**
- * Returns the known states by member id. While the own port does not answer either, the prober may be at fault, such as
- * with an expired certificate, and calls no port closed.
+ * Returns the known states by member id. If the prober's etcd answers on none of its ports, the fault may be on its own
+ * host, and it calls no port closed. So a member's own port is `closed` only while that member serves.
  */
 export function judgePorts(
   histories: ReadonlyMap<string, ProbeHistory>,
-  ownId: string,
+  prober: Prober,
   nowMs: number,
 ): Readonly<Record<string, PortState>> {
-  const own = histories.get(ownId);
-  const isSound = own?.answers !== undefined && !isFailing(own, nowMs);
+  const own = histories.get(prober.id);
+  const isSound =
+    own !== undefined &&
+    ((own.answers !== undefined && !isFailing(own, nowMs)) || servesBehindClosedPort(own, prober, nowMs));
   return Object.fromEntries(
     [...histories].flatMap(([id, history]) => {
       const state = judgePort(history, nowMs);

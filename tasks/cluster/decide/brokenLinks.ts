@@ -1,7 +1,7 @@
 /** Names the links between members that are broken, with their effect and what to check. Pure. */
 import type { Problem } from '#model/reports/problems.ts';
 import { isSick } from '#model/rules/diagnosis.ts';
-import { type ClosedLink, findClosedLinks, type LinkedMember } from '#model/rules/peerLinks.ts';
+import { type ClosedLink, findClosedLinks, isClosedOnHost, type LinkedMember } from '#model/rules/peerLinks.ts';
 import { regionOfZone } from '#model/rules/regions.ts';
 import { compareVersions } from '#model/versions/versions.ts';
 import type { Description } from '../../../agent/protocol.ts';
@@ -44,7 +44,8 @@ function listEnds(instances: Instances): readonly End[] {
     .map(({ id, name }) => {
       const { zone = '', agent = null } = instances.find(({ instanceId }) => instanceId === name) ?? {};
       const unconnectedPeers = agent?.answersReads ? agent.unconnectedPeers : undefined;
-      return { id, name, region: regionOfZone(zone), agent, unconnectedPeers, peerPorts: agent?.peerPorts };
+      const { peerPorts, seesNoLeader } = agent ?? {};
+      return { id, name, region: regionOfZone(zone), agent, unconnectedPeers, peerPorts, seesNoLeader };
     });
 }
 
@@ -114,14 +115,20 @@ function describePlace({ from, to, back }: JudgedLink): string {
 
 function describeLinks(links: Group): Problem {
   const [first] = links;
-  const { from, to } = first;
-  const parts = from.region !== null && from.region === to.region ? '' : 'the peering connection, the routes, ';
   const sentences = [
     `${describePlace(first)} is broken${first.back === 'yes' ? ' in one direction' : ''}: ${describeEnds(links)}`,
     describeEffect(links),
-    `Check ${parts}the security groups and the network ACLs for ports 2379 and 2380, and replace no instance`,
+    describeChecks(links),
   ];
   return { text: sentences.join('. '), heading: 'broken-link' };
+}
+
+function describeChecks(links: Group): string {
+  const hosts = listNames(links.map(({ to }) => to).filter(isClosedOnHost)).join(', ');
+  if (hosts !== '') return `Port 2380 is closed to the host's own agent too, so check the firewall on ${hosts}`;
+  const [{ from, to }] = links;
+  const parts = from.region !== null && from.region === to.region ? '' : 'the peering connection, the routes, ';
+  return `Check ${parts}the security groups and the network ACLs for ports 2379 and 2380, and replace no instance`;
 }
 
 function describeEnds(links: Group): string {

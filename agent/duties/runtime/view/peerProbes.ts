@@ -22,7 +22,7 @@ import type { Observation } from './observe.ts';
 
 export interface PeerProbes {
   /** Sends the probes that are due, and does not wait for them. Must be called every few seconds. */
-  round(observation: Pick<Observation, 'pid' | 'listed'>): void;
+  round(observation: Pick<Observation, 'pid' | 'listed' | 'status'>): void;
   /** As in `PeerReport`. */
   peerPorts(): PeerReport['peerPorts'];
 }
@@ -50,6 +50,7 @@ export function createPeerProbes(
   let listed: readonly Target[] = [];
   let listedAtMs = clock.monotonicMs();
   let probedPid: number | null = null;
+  let servedAtMs: number | null = null;
 
   const isOwn = ({ peerUrls }: Target): boolean => isAt(peerUrls, identity.address);
 
@@ -88,8 +89,18 @@ export function createPeerProbes(
     listed = (await readClusterView('members')).state?.members ?? listed;
   }
 
+  /** The others tell a restart from a closed port by the state of this member's own port. */
+  function noteOwnEtcd({ pid, status }: Pick<Observation, 'pid' | 'status'>, own: Target | undefined): void {
+    if (pid !== probedPid) {
+      if (own !== undefined) histories.delete(own.id);
+      servedAtMs = null;
+    }
+    if (status.leaderId !== null) servedAtMs = clock.monotonicMs();
+    probedPid = pid;
+  }
+
   return {
-    round({ pid, listed: current }) {
+    round({ pid, listed: current, status }) {
       const nowMs = clock.monotonicMs();
       if (current !== undefined) [listed, listedAtMs] = [current, nowMs];
       else if (pid !== null && nowMs - listedAtMs >= listValidMs) {
@@ -97,16 +108,14 @@ export function createPeerProbes(
         void listThroughOthers();
       }
       const own = listed.find(isOwn);
-      // The others tell a restart from a closed port by the state of this member's own port.
-      if (own !== undefined && pid !== probedPid) histories.delete(own.id);
-      probedPid = pid;
+      noteOwnEtcd({ pid, status }, own);
       const targets = own === undefined ? [] : listed.filter((member) => member === own || !member.isLearner);
       for (const id of histories.keys()) if (!targets.some((target) => target.id === id)) histories.delete(id);
       for (const target of targets) if (isProbeDue(histories.get(target.id), nowMs)) void send(target);
     },
     peerPorts() {
       const own = listed.find(isOwn);
-      return own === undefined ? undefined : judgePorts(histories, own.id, clock.monotonicMs());
+      return own === undefined ? undefined : judgePorts(histories, { id: own.id, servedAtMs }, clock.monotonicMs());
     },
   };
 }

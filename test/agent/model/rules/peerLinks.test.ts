@@ -36,6 +36,13 @@ describe('the links of a, b and c', () => {
     ['a fault that has just begun', { b: probed({ a: 'failing' }) }, [], [1, 0, 0]],
     ['a short restart', { a: restarted, b: probed({ a: 'failing' }) }, [], [0, 0, 0]],
     ['a long restart', { a: restarted, b: probed({ a: 'closed' }) }, [], [1, 0, 0]],
+    [
+      'a firewall on the host',
+      { a: probed({ a: 'closed' }), b: probed({ a: 'closed' }), c: probed({ a: 'closed' }) },
+      ['b>a yes', 'c>a yes'],
+      [2, 0, 0],
+    ],
+    ['a port that only its own agent misses', { a: probed({ a: 'closed' }) }, [], [0, 0, 0]],
     ['a dead instance', { a: {}, b: probed({ a: 'closed' }), c: probed({ a: 'closed' }) }, [], [2, 0, 0]],
     [
       'a silent agent whose member a third one reaches',

@@ -1,6 +1,7 @@
 /** What an agent reports about the peer ports, from the answers to its probes. */
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals';
 import type { ClusterView } from '../../../../../agent/duties/runtime/view/clusterView.ts';
+import type { Observation } from '../../../../../agent/duties/runtime/view/observe.ts';
 import { createPeerProbes, type ProbeSources } from '../../../../../agent/duties/runtime/view/peerProbes.ts';
 import { partly } from '../../../../partly.ts';
 import { knownMember } from '../../../model/members.ts';
@@ -15,7 +16,13 @@ function probingAgent(scheme = 'http') {
   const members = ['a', 'b', 'c', 'learner'].map((id) =>
     knownMember(id, { id, peerUrls: [`${scheme}://${id}:2380`], isLearner: id === 'learner' }),
   );
-  const world = { pid: 1, isListing: true, ports: {} as Record<string, Port>, probed: [] as string[] };
+  const world = {
+    pid: 1,
+    isListing: true,
+    leaderId: null as string | null,
+    ports: {} as Record<string, Port>,
+    probed: [] as string[],
+  };
   const sources = partly<ProbeSources>({
     identity: { address: 'a' },
     clock: { monotonicMs: () => Date.now() },
@@ -37,7 +44,8 @@ function probingAgent(scheme = 'http') {
   async function run(seconds: number): Promise<Record<string, string>> {
     const seen: Record<string, Set<string>> = { a: new Set(), b: new Set(), c: new Set() };
     for (let second = 0; second < seconds; second++) {
-      if (second % 5 === 0) probes.round({ pid: world.pid, ...(world.isListing && { listed: members }) });
+      const status = partly<Observation['status']>({ leaderId: world.leaderId });
+      if (second % 5 === 0) probes.round({ pid: world.pid, status, ...(world.isListing && { listed: members }) });
       await jest.advanceTimersByTimeAsync(1_000);
       for (const [id, states] of Object.entries(seen)) states.add(probes.peerPorts()?.[id] ?? 'unknown');
     }
@@ -95,6 +103,28 @@ test('an agent that cannot connect to its own port either calls no port closed',
   const { world, run } = probingAgent();
   world.ports = { a: 'refuses', b: 'refuses', c: 'refuses' };
   expect(await run(90)).toEqual({ a: 'failing', b: 'failing', c: 'failing' });
+});
+
+test.each<Port>(['drops', 'refuses'])(
+  'the port of a member that serves is closed if it %s its own agent',
+  async (port) => {
+    const { world, probes, run } = probingAgent();
+    Object.assign(world, { leaderId: 'b', ports: { a: port, c: port } });
+    await run(45);
+    expect(probes.peerPorts()).toEqual({ a: 'closed', b: 'open', c: 'closed' });
+    world.leaderId = null;
+    expect((await run(10)).a).toBe('closed');
+    await run(20);
+    expect(probes.peerPorts()).toEqual({ a: 'failing', b: 'open', c: 'failing' });
+  },
+);
+
+test('the port of a member that hangs is not closed', async () => {
+  const { world, run } = probingAgent();
+  world.leaderId = 'b';
+  await run(30);
+  Object.assign(world, { leaderId: null, ports: { a: 'drops' } });
+  expect((await run(90)).a).not.toContain('closed');
 });
 
 test('an agent that has stood still during a probe does not call that port closed', async () => {

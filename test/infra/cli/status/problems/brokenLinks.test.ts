@@ -69,6 +69,11 @@ test('a link between followers does not explain why one of them fails', () => {
   expect(problemsOf(facts).map(({ heading }) => heading)).toContain('member-not-healthy');
 });
 
+test('a port that is also closed to its own agent points to the firewall on that host', () => {
+  const [problem] = problemsOf(withClosed([3], ['11', '21', '31']));
+  expect(problem).toEqual({ heading: 'broken-link', text: expect.stringMatching(new RegExp(`firewall on ${one}`)) });
+});
+
 test('the port of a member that is down is no broken link', () => {
   const facts = changeAgents(withClosed([3], ['13', '23', '33']), { 3: withoutLeader });
   expect(listBrokenLinks(facts.group.instances)).toEqual([]);
