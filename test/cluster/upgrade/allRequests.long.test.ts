@@ -1,5 +1,8 @@
 /** The way of the STUPS appliance's users, while clients send every kind of request that the members accept. */
+import { once } from 'node:events';
+import { request } from 'node:http';
 import { afterEach, expect, test } from '@jest/globals';
+import { clientPort } from '#model/dns/addresses.ts';
 import { gatewayPrefix, latestPatch } from '#model/versions/minors.ts';
 import { minors, parseMinor } from '#model/versions/versions.ts';
 import { readEtcdVersion } from '../../../agent/clients/etcd/etcdClient.ts';
@@ -37,6 +40,19 @@ async function expectStored(folder: string, release: string, keys: readonly stri
   }
 }
 
+/** Returns whether a watch delivers a value. The request stays open, because the gateway of 3.0 ends the watch with it. */
+async function watchFor(value: string, url: string, input: object): Promise<boolean> {
+  const call = request(url, { method: 'POST', agent: false, signal: AbortSignal.timeout(timeoutMs) });
+  call.on('error', () => undefined).write(JSON.stringify(input));
+  const [answer] = await once(call, 'response');
+  let events = '';
+  for await (const chunk of answer) {
+    events += chunk;
+    if (events.includes(value)) return true;
+  }
+  return false;
+}
+
 /** Each round uses a lease, a transaction and a watch. Returns the minors that have answered a whole round. */
 function startV3Client() {
   const acknowledged: string[] = [];
@@ -45,16 +61,9 @@ function startV3Client() {
   async function sendRound(address: string): Promise<boolean> {
     const { server, cluster: clusterVersion } = await readEtcdVersion(address, timeoutMs);
     if (clusterVersion?.startsWith('3.') !== true) return false;
-    const request = (path: string, body: object) =>
-      ({
-        address,
-        method: 'POST',
-        path: `${gatewayPrefix(server)}${path}`,
-        body: JSON.stringify(body),
-        timeoutMs,
-      }) as const;
     async function post(path: string, body: object) {
-      const answer = await exchangeWithEtcd(request(path, body));
+      const call = { method: 'POST', path: `${gatewayPrefix(server)}${path}`, body: JSON.stringify(body) } as const;
+      const answer = await exchangeWithEtcd({ ...call, address, timeoutMs });
       if (answer.status !== 200) throw new Error(answer.body);
       return JSON.parse(answer.body);
     }
@@ -68,18 +77,11 @@ function startV3Client() {
     if (!succeeded) return false;
     acknowledged.push(name);
     await post('/lease/keepalive', { ID });
-    let events = '';
-    const consume = (chunk: Buffer) => {
-      events += chunk;
-      return !events.includes(value);
-    };
-    await exchangeWithEtcd({
-      ...request('/watch', { create_request: { key, start_revision: header.revision } }),
-      consume,
-    });
+    const watch = { create_request: { key, start_revision: header.revision } };
+    const isSeen = await watchFor(value, `http://${address}:${clientPort}${gatewayPrefix(server)}/watch`, watch);
     // The other leases expire.
     if (sent % 2 === 0) await post('/kv/lease/revoke', { ID });
-    if (events.includes(value)) answered.add(parseMinor(server));
+    if (isSeen) answered.add(parseMinor(server));
     return true;
   }
   return { acknowledged, answered, stop: repeatAtAll(cluster, 300, sendRound).stop };
