@@ -11,6 +11,7 @@ import { markDoubts } from './archive/doubts.ts';
 import { createDormancy } from './archive/goDormant.ts';
 import { endResumption } from './archive/resume.ts';
 import { stopIfFenced } from './boot/fence.ts';
+import { createFirstWriteWatch } from './boot/firstWrite.ts';
 import { withDataComparison } from './comparison/compareData.ts';
 import { createHashAnswering } from './comparison/fileHash/answerRequests.ts';
 import { createDataWatch } from './comparison/watchData.ts';
@@ -124,6 +125,7 @@ export function startDuties(
 
   const duties: readonly Duty[] = [
     { name: 'progress', everyMs: noteProgressEveryMs, whileLeaving: true, run: archiving.noteProgress },
+    { name: 'first write', everyMs: 2_000, whileLeaving: true, run: createFirstWriteWatch(context) },
     { name: 'archive', everyMs: noteProgressEveryMs, whileLeaving: true, run: archiving.round },
     { name: 'archive lag', everyMs: 1_000, whileLeaving: true, run: archiving.measureLag },
     { name: 'held log', everyMs: 2_000, whileLeaving: true, run: archiving.holdLog },

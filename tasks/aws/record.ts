@@ -116,7 +116,8 @@ export function find<Name extends ItemName>(item: Name): Promise<Items[Name] | n
 export const findSettings = () => find('settings');
 
 /**
- * Returns whether ClusterBootstrap has never succeeded. If the record cannot be read, the cluster counts as created.
+ * Returns whether ClusterBootstrap has never succeeded, and no agent has seen a client's write. If the record cannot be
+ * read, the cluster counts as created.
  */
 export async function isNeverCreated(): Promise<boolean> {
   const bootstrap = await readBootstrap().catch(() => ({ createdAt: 'unknown' }));
@@ -252,13 +253,14 @@ export function writeStartedOnce(instanceId: string, zone: string): Promise<bool
   return put(`started#${instanceId}`, { claim: 'never started', claimedAt: new Date().toISOString(), zone }, isAbsent);
 }
 
-/** Sets `createdAt` if it is not set. Returns whether it was written. */
+/** Sets `createdAt` if it is not set, and notes that the bootstrap has finished. Returns false if it had before. */
 export function writeCreatedOnce(createdAt: string): Promise<boolean> {
   const update = new UpdateItemCommand({
     TableName: table(),
     Key: marshall({ cluster: environment('CLUSTER'), item: 'bootstrap' }),
-    UpdateExpression: 'SET createdAt = :at',
-    ConditionExpression: 'attribute_exists(#item) AND attribute_not_exists(createdAt)',
+    UpdateExpression: 'SET createdAt = if_not_exists(createdAt, :at) REMOVE isUnfinished',
+    ConditionExpression:
+      'attribute_exists(#item) AND (attribute_not_exists(createdAt) OR attribute_exists(isUnfinished))',
     ExpressionAttributeNames: { '#item': 'item' },
     ExpressionAttributeValues: marshall({ ':at': createdAt }),
   });

@@ -7,10 +7,11 @@ import { Fault } from '#model/reports/faults.ts';
 import { quorum } from '#model/rules/membership.ts';
 import { environment } from '../aws/environment.ts';
 import { readGroups } from '../aws/group.ts';
-import { read, readBootstrap, writeStartedOnce } from '../aws/record.ts';
+import { readBootstrap, writeStartedOnce } from '../aws/record.ts';
 import { describeLost } from '../cluster/decide/fullStrength.ts';
 import { readLost } from '../cluster/lostInstances.ts';
 import type { Handler } from '../operations.ts';
+import { mayHaveServed } from './firstQuorum.ts';
 import type { RecordState } from './tasks.ts';
 
 /**
@@ -22,24 +23,20 @@ export const dropLostMembers: Handler<'dropLostMembers'> = async ({ record }) =>
   const lost = [...(record.lost ?? []), ...(await readLost(awaited, await readGroups()))];
   const members = record.members.filter(({ instanceId }) => !lost.includes(instanceId));
   const others = members.map(({ instanceId }) => instanceId);
-  const needed = quorum(others.length + lost.length);
-  if (others.length >= needed) return { ...record, members, names: [], lost };
-  // An agent writes its claim before it starts etcd.
-  const claims = await Promise.all([...others, ...lost].map((id) => read(`started#${id}`)));
-  const mayHaveServed = claims.filter((claim) => claim !== null).length >= needed;
-  const advice = adviseAfterLostQuorum(record, others, mayHaveServed);
+  if (others.length >= quorum(others.length + lost.length)) return { ...record, members, names: [], lost };
+  const advice = adviseAfterLostQuorum(record, others, await mayHaveServed([...others, ...lost]));
   throw new Fault(
     'BootstrapMemberMissing',
     `${describeLost(lost)}, so cluster ${environment('CLUSTER')} lacks a quorum of its first members. ${advice}`,
   );
 };
 
-function adviseAfterLostQuorum({ state }: RecordState, others: readonly string[], mayHaveServed: boolean): string {
+function adviseAfterLostQuorum({ state }: RecordState, others: readonly string[], mayHaveData: boolean): string {
   const again = 'then start ClusterBootstrap again';
   if (state === 'created')
     return `Terminate no instance. Follow the advice of status until all members are healthy, ${again}`;
   if (others.length === 0) return `If EC2 has not terminated all of its instances yet, wait, ${again}`;
-  if (mayHaveServed) return `Clients may have written, so keep ${others.join(', ')}: start RecoverCluster, ${again}`;
+  if (mayHaveData) return `Clients may have written, so keep ${others.join(', ')}: start RecoverCluster, ${again}`;
   return `No quorum has ever run, so there is no data. Terminate ${others.join(', ')} as well, wait until EC2 has terminated all of them, ${again}`;
 }
 

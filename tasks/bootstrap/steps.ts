@@ -64,7 +64,8 @@ export const readClusterRecord: Handler<'readClusterRecord'> = async () => {
     );
   const state = deriveRecordState(record);
   if (record === null) return state;
-  if (state.state === 'created') return (await awaitsFirstStart()) ? state : { ...state, isInUse: true };
+  if (state.state === 'created')
+    return record.isUnfinished || (await awaitsFirstStart()) ? state : { ...state, isInUse: true };
   const missing = listMissingMembers(record, stayingIds(await readGroups()));
   if (missing.length === 0) return state;
   return (await isAbandoned(record)) ? deriveRecordState(null) : dropLostMembers({ record: state });

@@ -8,6 +8,7 @@ import {
   deleteTable,
   forgetWorkingRelease,
   isNeverCreated,
+  protectTable,
   putDeletion,
   readActiveRegions,
   readBootstrap,
@@ -73,6 +74,8 @@ async function recordDeletion(): Promise<void> {
   const { holder, token } = (await readLock()) ?? {};
   if (holder !== undefined && token !== undefined) await releaseLock({ execution: holder, token });
   await putDeletion({ dormantToken: (await readDormant())?.token ?? 0 });
+  // The rollback of a creation deletes the table next, and only ClusterBootstrap's last step protects it.
+  if ((await readBootstrap())?.isUnfinished) await protectTable();
 }
 
 /**

@@ -13,6 +13,7 @@ import { completeHook, findGroup, terminateInstance } from '../aws/group.ts';
 import { findInstance } from '../aws/instances.ts';
 import { repeatWhile } from '../aws/passingErrors.ts';
 import { find } from '../aws/record.ts';
+import { mayHaveServed } from '../bootstrap/firstQuorum.ts';
 
 /** The input of the stack's schedule. */
 export interface ReleaseEvent {
@@ -66,7 +67,11 @@ async function whyUnneeded(region: string, instanceId: string): Promise<string |
     find('given-up'),
   ]);
   if (started === null) return 'etcd has never started on it';
-  if (bootstrap !== null && bootstrap.createdAt === undefined) return 'the cluster was never created';
+  // After a quorum has started, only an agent can tell whether a client has written.
+  if (bootstrap !== null && bootstrap.createdAt === undefined) {
+    const firstMembers = bootstrap.members.map((member) => member.instanceId);
+    if (!(await mayHaveServed(firstMembers))) return 'no quorum of the first members has ever started';
+  }
   if (isGivenUp(givenUp, region)) return 'its region was given up';
   return isCovered(dormant, instanceId) ? 'the data of the cluster is stored' : null;
 }

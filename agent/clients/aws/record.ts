@@ -18,7 +18,7 @@ import type { DormantRecord } from '#model/record/dormant.ts';
 import type { Fields, ItemName, Items } from '#model/record/items.ts';
 import type { PauseItemName, PauseRecord } from '#model/record/pause.ts';
 import type { PresenceRecord } from '#model/record/presence.ts';
-import type { LeadershipRecord, LockRecord, MembershipTurn } from '#model/record/record.ts';
+import type { BootstrapRecord, LeadershipRecord, LockRecord, MembershipTurn } from '#model/record/record.ts';
 import type { CopyRecord, LogEndRecord } from '#model/record/recoveryRecord.ts';
 import { withCode } from '#model/reports/reasons.ts';
 import type { MovesRecord } from '#model/rules/interventions.ts';
@@ -142,6 +142,17 @@ export function createRecord(aws: Aws, { cluster, table, instanceId }: Identity)
   return {
     readAdoption: () => get('adoption'),
     readBootstrap: () => get('bootstrap'),
+    /** Returns false if the cluster has been created, or has another bootstrap record, since `before` was read. */
+    markCreatedEarly: (before: BootstrapRecord): Promise<boolean> =>
+      put(
+        'bootstrap',
+        { ...before, createdAt: timestamp(), isUnfinished: true },
+        {
+          text: '#token = :token AND attribute_not_exists(#createdAt)',
+          names: { '#token': 'clusterToken', '#createdAt': 'createdAt' },
+          values: { ':token': before.clusterToken },
+        },
+      ),
     readStarted: (member: string) => get(`started#${member}`),
     readSettings: () => get('settings'),
     /** Returns all clients that ever got a certificate. */

@@ -12,6 +12,7 @@ import { join } from '../membership/join.ts';
 import type { AgentContext } from '../runtime/context.ts';
 import type { Disk } from '../runtime/disk.ts';
 import { readDiskState } from '../runtime/diskState.ts';
+import { markCreatedIfStored } from './firstWrite.ts';
 
 const firstPollMs = 200;
 const longestPollMs = 2_000;
@@ -91,7 +92,10 @@ async function decideStart(
   const { identity, disk, record, log } = context;
   const { decision, bootstrap } = await decide(context, awaitsAdoption);
   const { action, reason } = decision;
-  if (action === 'wait') return { spec: null, phase: decision.phase, reason };
+  if (action === 'wait') {
+    await markCreatedIfStored(context, bootstrap);
+    return { spec: null, phase: decision.phase, reason };
+  }
   if (action === 'setAside') {
     const owner = disk.owner();
     log(reason, { owner, instance: identity.instanceId, kept: disk.setAside(decision.why) }, 'error');

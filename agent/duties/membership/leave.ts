@@ -9,6 +9,7 @@ import type { Need } from '#model/rules/regionReads.ts';
 import { describeError, fallBackTo } from '../../host/errors.ts';
 import { logChanges } from '../../host/log.ts';
 import { getGroupName, terminationHook } from '../../protocol.ts';
+import { confirmNeverCreated } from '../boot/firstWrite.ts';
 import { noteLeavingEveryMs } from '../comparison/compareData.ts';
 import type { Draining } from '../dns/drain.ts';
 import { handOver } from '../leadership/handOver.ts';
@@ -100,6 +101,8 @@ async function decide(
 
 async function takeNextStep(context: LeavingContext, leaving: Leaving, need: Need): Promise<StepOutcome> {
   const { step, state, code = 'other' } = await decide(context, leaving, need);
+  if ((step.action === 'store' || step.action === 'copy') && (await confirmNeverCreated(context)))
+    return { action: 'go', reason: 'the cluster was never created, and no client has written to this member' };
   if (step.action === 'store') return storeData(context, step);
   if (step.action === 'copy') return leaveToBetterMember(context, step.reason);
   context.reports.set('dormancy', []);

@@ -11,6 +11,7 @@ import type {
 } from '#model/rules/leaveStep.ts';
 import { countMembersIn, sumWanted, sumWantedOrCurrent } from '#model/rules/regions.ts';
 import { describeError } from '../../host/errors.ts';
+import { confirmNeverCreated } from '../boot/firstWrite.ts';
 import type { AgentContext, LeavingContext } from '../runtime/context.ts';
 import { mayHoldMember } from '../runtime/disk.ts';
 import { whyStoppedByRecovery } from '../runtime/diskState.ts';
@@ -43,10 +44,9 @@ export async function readClusterFacts(
   // The groups of a stack that is being deleted want no instances.
   const isWanted = view.state === null ? view.unwanted === false : (sumWanted(view.state.regions) ?? 0) > 0;
   const isDeleted = !isWanted && (await context.isDeleted());
-  const bootstrap = isDeleted ? await context.record.readBootstrap() : null;
   const facts =
     view.state === null ? await readFactsWithoutQuorum(context, view) : await readFactsWithQuorum(context, view.state);
-  return { isDeleted, isNeverCreated: bootstrap !== null && bootstrap.createdAt === undefined, ...facts };
+  return { isDeleted, isNeverCreated: isDeleted && (await confirmNeverCreated(context)), ...facts };
 }
 
 async function readFactsWithQuorum({ identity, record }: AgentContext, state: ClusterState): Promise<WithQuorum> {

@@ -23,6 +23,7 @@ import {
   untilNextRecordMs,
   type Values,
 } from '#model/reports/metrics.ts';
+import { isBootstrapFinished } from '#model/rules/bootstrap.ts';
 import { sumWantedOrCurrent } from '#model/rules/regions.ts';
 import type { CertifiedClient } from '#model/security/clientCertificates.ts';
 import { isAuthEnforced } from '#model/users/authEnforced.ts';
@@ -169,6 +170,7 @@ export function createMetrics(context: AgentContext): Metrics {
       archiveBehindMs,
       archiveGaps,
       testedAt: restoreTestedAt ?? bootstrap?.createdAt ?? null,
+      isBootstrapFinished: bootstrap ? isBootstrapFinished(bootstrap) : undefined,
       testFailed,
       lock: lock ?? null,
       nowMs: clock.awsMs(),

@@ -50,7 +50,7 @@ import type { RotationRecord } from './rotationRecord.ts';
 /** The cluster record, whose partition key is the name of the cluster. */
 export interface Items {
   // The cluster
-  /** The first members, their release of etcd and the cluster token. Written by ClusterBootstrap or AdoptCluster. */
+  /** The first members, their release of etcd and the cluster token. Written by ClusterBootstrap, AdoptCluster or an agent. */
   bootstrap: BootstrapRecord;
   /** The settings that agents apply while they run. Written by each deployment. */
   settings: ClusterSettings;

@@ -20,7 +20,7 @@ export interface BootstrapMember {
   readonly clientUrl: string;
 }
 
-/** Item `bootstrap`: written once, if it does not exist. Only `createdAt` is added later. */
+/** Item `bootstrap`: written once, if it does not exist. Only `createdAt` and `isUnfinished` change later. */
 export interface BootstrapRecord {
   readonly cluster: string;
   readonly item: 'bootstrap';
@@ -35,6 +35,8 @@ export interface BootstrapRecord {
   readonly writtenBy: string;
   /** ISO 8601. From then on, no agent with an empty disk forms a new cluster. */
   readonly createdAt?: string;
+  /** An agent has set `createdAt`, because a client had written. ClusterBootstrap removes this in its last step. */
+  readonly isUnfinished?: true;
   /** AdoptCluster wrote the record, without members: the instances join a cluster that existed before. */
   readonly adopted?: true;
   /** The cluster was created with the setting `auth`, so auth does not wait for any client. */

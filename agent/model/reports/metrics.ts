@@ -124,6 +124,8 @@ export const clusterMetrics = {
   ArchiveBehind: 'Seconds',
   /** How often the archive has begun again after a gap in the last 15 minutes. */
   ArchiveGaps: 'Count',
+  /** 1 while the members have a leader, and ClusterBootstrap has not finished. Absent afterwards. */
+  BootstrapUnfinished: 'Count',
   /** Age of the newest state that a restore test has restored. Before the first test, the age of the cluster. */
   RestoreUntestedFor: 'Seconds',
   /** 1 if the last restore test has failed. */
@@ -239,6 +241,8 @@ export interface ClusterMetricFacts {
    * unknown.
    */
   readonly testedAt: string | null;
+  /** Absent if it is unknown. */
+  readonly isBootstrapFinished?: boolean | undefined;
   /** Whether the last restore test has failed; absent if unknown. */
   readonly testFailed?: boolean | undefined;
   /** null if it cannot be read. */
@@ -266,6 +270,7 @@ export function clusterValues(facts: ClusterMetricFacts): Values<ClusterMetric> 
     ...(dns !== null && { DnsNotOurs: Number(dns === 'notOurs'), DnsUnknown: Number(dns === 'unknown') }),
     ...(facts.archiveBehindMs !== null && { ArchiveBehind: Math.round(facts.archiveBehindMs / 1000) }),
     ...(facts.archiveGaps !== undefined && { ArchiveGaps: facts.archiveGaps }),
+    ...(facts.isBootstrapFinished === false && { BootstrapUnfinished: 1 }),
     ...(facts.testedAt !== null && {
       RestoreUntestedFor: Math.round((facts.nowMs - Date.parse(facts.testedAt)) / 1000),
     }),

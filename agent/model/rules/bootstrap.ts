@@ -1,5 +1,6 @@
 /** Decides what an agent does after a boot: start its member, set data aside, form the new cluster, join, or wait. */
 import type { MemberSpec } from '../process/arguments.ts';
+import { type DormantRecord, isDormant } from '../record/dormant.ts';
 import type { BootstrapRecord } from '../record/record.ts';
 import type { AgentPhase } from '../reports/phase.ts';
 
@@ -33,7 +34,7 @@ export interface BootFacts {
 }
 
 export interface RecordFacts {
-  readonly bootstrap: Pick<BootstrapRecord, 'members' | 'createdAt'> | null;
+  readonly bootstrap: Pick<BootstrapRecord, 'members' | 'createdAt' | 'isUnfinished'> | null;
   /** Why an adoption does not let instances join; null: it does, or there is none. */
   readonly adoption: string | null;
   /** The claim in this member's `started#` item; null if there is none. */
@@ -72,7 +73,7 @@ export function isWiped({ hasRun, hasMember }: Pick<DataOnDisk, 'hasRun' | 'hasM
 }
 
 /**
- * Allows an empty disk to form a new cluster only if the record names this instance, the cluster was never created, and
+ * Allows an empty disk to form a new cluster only if the record names this instance, the bootstrap has not finished, and
  * this member was never started. Otherwise a member whose disk was wiped after it voted could return under the same id
  * without its entries, and acknowledged writes could be lost.
  */
@@ -85,12 +86,27 @@ function decideWithRecord(
   if (bootstrap === null) return wait('awaitingBootstrap', 'there is no bootstrap record yet');
   if (data.hasMember) return { action: 'startExisting', reason: 'the disk holds a member: etcd continues with it' };
   const { createdAt, members } = bootstrap;
+  const isNamed = members.some((member) => member.instanceId === instanceId);
+  const hasLostDisk = claim !== null && claim !== data.claim;
+  // A client can write to the first quorum while the other first members still install etcd.
+  if (isNamed && !hasLostDisk && !isBootstrapFinished(bootstrap))
+    return { action: 'formNew', reason: `the bootstrap record names ${instanceId}` };
   if (createdAt !== undefined)
     return { action: 'join', reason: `the cluster was created at ${createdAt} and this disk is empty: it has to join` };
-  if (!members.some((member) => member.instanceId === instanceId))
-    return wait('awaitingJoin', `the bootstrap record does not name ${instanceId}`);
-  if (claim !== null && claim !== data.claim) return wait('awaitingJoin', describeLostDisk(instanceId));
-  return { action: 'formNew', reason: `the bootstrap record names ${instanceId}` };
+  return wait(
+    'awaitingJoin',
+    isNamed ? describeLostDisk(instanceId) : `the bootstrap record does not name ${instanceId}`,
+  );
+}
+
+/** Returns whether ClusterBootstrap has nothing left to do. A cluster with a client's write is created before that. */
+export function isBootstrapFinished(bootstrap: Pick<BootstrapRecord, 'createdAt' | 'isUnfinished'> | null): boolean {
+  return bootstrap?.createdAt !== undefined && bootstrap.isUnfinished !== true;
+}
+
+/** Returns whether one of the first members has stored its data. Agents of 2.0 did so without setting `createdAt`. */
+export function hasStoredData({ members }: Pick<BootstrapRecord, 'members'>, dormant: DormantRecord | null): boolean {
+  return isDormant(dormant) && members.some(({ instanceId }) => instanceId === dormant.data.member);
 }
 
 export function describeLostDisk(instanceId: string): string {

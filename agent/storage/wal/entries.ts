@@ -1,5 +1,5 @@
 /** Tells the kinds of entries apart by their requests. Pure. */
-import { DeleteRangeRequest, Entry, InternalRaftRequest, Request } from '../protobuf/messages.ts';
+import { DeleteRangeRequest, Entry, InternalRaftRequest, PutRequest, Request } from '../protobuf/messages.ts';
 import { bytesIn, fieldsOf, numberIn, type RawFields } from '../protobuf/wire.ts';
 import type { LogRecord } from './records.ts';
 
@@ -62,6 +62,19 @@ export function changesData(record: LogRecord, healthKeys: readonly string[]): b
     if (old[Request.method] !== undefined)
       return String(old[Request.method]) !== 'QGET' && !isBelow(bytesIn(old, Request.path), ['/0/']);
     return !withoutEffect.some((field) => request[field] !== undefined);
+  } catch {
+    return true;
+  }
+}
+
+/** Returns whether an entry changes keys of a client. The agents write their health keys, users and roles themselves. */
+export function changesClientKeys(record: LogRecord, healthKeys: readonly string[]): boolean {
+  if (!changesData(record, healthKeys)) return false;
+  try {
+    const request = fieldsOf(bytesIn(fieldsOf(record.data), Entry.data));
+    if (v2RequestIn(request)[Request.method] !== undefined) return true;
+    const putKey = bytesIn(fieldsOf(bytesIn(request, InternalRaftRequest.put)), PutRequest.key);
+    return isKeyRequest(record) && !isBelow(putKey, healthKeys);
   } catch {
     return true;
   }

@@ -75,6 +75,7 @@ export function publishAgent(
         's3:DeleteObjectVersion',
         'The archive and the stored data have many objects.',
       ),
+      grantOf('protectTable', resources),
       grantOf('listReleases', resources),
       grantOf('storeReleases', resources),
     ),

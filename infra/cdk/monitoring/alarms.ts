@@ -48,7 +48,7 @@ function createBootstrapAlarms(scope: Construct, settings: Settings, machine: St
     scope,
     settings,
     ended,
-    alarmText(scope, settings, 'the cluster was not created', 'bootstrap-failed'),
+    alarmText(scope, settings, 'ClusterBootstrap has failed', 'bootstrap-failed'),
   );
 }
 

@@ -277,6 +277,14 @@ function rows({ cluster, members, auth }: Settings): readonly Row[] {
       periods: 1,
     },
     {
+      id: 'BootstrapUnfinished',
+      problem: 'the members have run for 15 minutes, and ClusterBootstrap has not finished',
+      heading: 'bootstrap-failed',
+      metric: of('BootstrapUnfinished', 'Maximum'),
+      periods: 15,
+      missing: 'fine',
+    },
+    {
       id: 'LockHeldForHours',
       problem: 'the operation lock has been held for 4 hours',
       heading: 'lock-held',

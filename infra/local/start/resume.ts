@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { AdoptionPhase } from '#model/record/adoption.ts';
 import type { Problem } from '#model/reports/problems.ts';
+import { isBootstrapFinished } from '#model/rules/bootstrap.ts';
 import { type Outputs, useLocalAws } from '../../cli/shared/outputs.ts';
 import type { StatusFacts } from '../../cli/status/facts.ts';
 import { operating, problemsOf } from '../../cli/status/problems/findProblems.ts';
@@ -32,7 +33,7 @@ export async function readCreation(
     readLocalItem(localAws, outputs, 'bootstrap'),
     readLocalItem(localAws, outputs, 'adoption'),
   ]);
-  return { isCreated: bootstrap?.createdAt !== undefined, adoption: adoption?.phase ?? 'none' };
+  return { isCreated: isBootstrapFinished(bootstrap), adoption: adoption?.phase ?? 'none' };
 }
 
 /**

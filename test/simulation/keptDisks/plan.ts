@@ -25,7 +25,12 @@ export interface Plan {
   readonly awayDays: number;
   /** Absent: the timeout of the product. */
   readonly hookSeconds?: number;
+  /** The state whose task fails in the first ClusterBootstrap. Absent: it succeeds. */
+  readonly bootstrapFailsAt?: string | undefined;
 }
+
+/** The states of ClusterBootstrap after which the members start, whatever becomes of the execution. */
+const statesWithMembers = ['Wait until the member is healthy', 'Confirm the membership', 'Mark the cluster created'];
 
 export const countMembers = ({ members }: Pick<Plan, 'members'>): number => [members].flat().reduce((a, b) => a + b);
 
@@ -49,6 +54,7 @@ export function drawPlan(seed: number): Plan {
     awayDays: random.pick([0, 7]),
     // Most of a run would be the wait for the hooks. This is still longer than the pause between two renewals.
     hookSeconds: 150,
+    bootstrapFailsAt: random.chance(0.4) ? random.pick(statesWithMembers) : undefined,
   };
 }
 

@@ -5,8 +5,10 @@ import { expect } from 'expect';
 import { hookTimeoutMs } from '#model/rules/deadHosts.ts';
 import { problemsOf } from '../../../infra/cli/status/problems/findProblems.ts';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';
-import { createdCluster, prepareTestCluster, succeeds } from '../../cluster/support/cluster.ts';
+import { createdCluster, prepareTestCluster, succeeds, type TestCluster } from '../../cluster/support/cluster.ts';
 import { listAwsCommands, readStatusHere, runAws } from '../../cluster/support/console.ts';
+import { bootstrap } from '../../cluster/support/executions.ts';
+import { failBootstrap } from '../../cluster/support/failedBootstrap.ts';
 import { startClient } from '../schedules/client.ts';
 import { oneCluster } from '../schedules/invariants.ts';
 import { createScene, type Host, hostsOf, type Scene } from '../schedules/scene.ts';
@@ -19,7 +21,7 @@ import { buildCluster, buildReturningCluster, countMembers, type Plan, type Stri
 const stack = 'etcd-etcd';
 
 export async function playKeptDisks(simulation: Simulation, plan: Plan): Promise<void> {
-  const cluster = await createdCluster(buildCluster(plan));
+  const cluster = await deploy(plan);
   const scene = createScene(simulation, cluster, countMembers(plan));
   scene.mayRestart = true;
   scene.checks.add(oneCluster(scene));
@@ -39,6 +41,7 @@ export async function playKeptDisks(simulation: Simulation, plan: Plan): Promise
     if (plan.sequel === 'switchOff' && plan.strikes.length === 0) expect(await client.lostInArchive()).toBeNull();
     if (plan.sequel === 'switchOff') await setCapacity(scene, scene.size);
     await followStatus(scene);
+    if (plan.bootstrapFailsAt !== undefined) await succeeds(bootstrap(cluster, { cluster: 'etcd' }));
     expect(simulation.watch.violations).toEqual([]);
     expect(client.lostInCluster()).toBeNull();
     const ids = first.map(({ instanceId }) => instanceId);
@@ -48,6 +51,11 @@ export async function playKeptDisks(simulation: Simulation, plan: Plan): Promise
     client.stop();
     await cluster.close();
   }
+}
+
+function deploy(plan: Plan): Promise<TestCluster> {
+  const options = buildCluster(plan);
+  return plan.bootstrapFailsAt === undefined ? createdCluster(options) : failBootstrap(options, plan.bootstrapFailsAt);
 }
 
 /** The user data of new instances still reads the agent. */
@@ -134,9 +142,9 @@ function followStatus(scene: Scene): Promise<void> {
 /** Runs the commands in the first problem of the status, apart from those that accept a loss. Returns that problem. */
 async function followFirstAdvice(scene: Scene): Promise<string | null> {
   await sleep(10_000);
-  // A skipped week lacks its backups and restore tests.
+  // A skipped week lacks its backups and restore tests. A failed bootstrap is repeated at the end.
   const problems = problemsOf(await readStatusHere(scene.cluster)).filter(
-    ({ heading }) => !/^(backup|restore)/.test(heading),
+    ({ heading }) => !/^(backup|restore|bootstrap)/.test(heading),
   );
   const text = problems[0]?.text ?? null;
   await runCommands(

@@ -14,6 +14,7 @@ const majorityStops = {
   withoutS3Seconds: 90,
   strikes: [strike('stop', [2]), strike('stop', [0, 1], 10), strike('return', [2])],
 };
+const failedBootstrap = { bootstrapFailsAt: 'Confirm the membership', hookSeconds: 150 };
 
 test.each<[string, Partial<Plan>]>([
   ['a scheduler stops all instances for a week', { strikes: [strike('stop', [0, 1, 2])], awayDays: 7 }],
@@ -27,4 +28,8 @@ test.each<[string, Partial<Plan>]>([
   ['S3 fails for five minutes around a deletion', { withoutS3Seconds: 300, sequel: 'delete' }],
   ['the stack is deleted while one instance is stopped', { strikes: [strike('stop', [1])], sequel: 'delete' }],
   ['the stack is deleted while a majority is stopped', { ...majorityStops, sequel: 'delete' }],
+  ['all instances are stopped after a failed bootstrap', { ...failedBootstrap, strikes: [strike('stop', [0, 1, 2])] }],
+  ['one host dies after a failed bootstrap', { ...failedBootstrap, strikes: [strike('die', [1])] }],
+  ['the cluster is switched off after a failed bootstrap', { ...failedBootstrap, sequel: 'switchOff' }],
+  ['the stack is deleted after a failed bootstrap', { ...failedBootstrap, sequel: 'delete' }],
 ])('no write is lost if %s', (_, plan) => runPlan({ ...calm, ...plan }), 900_000);

@@ -20,6 +20,7 @@ useScriptedAws();
 const kept = { InstanceId: 'i-1', LifecycleState: 'Terminating:Retained' };
 const inEc2 = (Name: string) => ({ Reservations: [{ Instances: [{ InstanceId: 'i-1', State: { Name } }] }] });
 const member = { 'started#i-1': { claim: 'claim' }, bootstrap: { createdAt: 'then' } };
+const uncreated = { bootstrap: { members: ['i-1', 'i-2', 'i-3'].map((instanceId) => ({ instanceId })) } };
 const stored = (more: object = {}, data: object = {}) => ({
   ...member,
   dormant: { data: { member: 'i-2', ...data }, ...more },
@@ -47,6 +48,13 @@ test.each<[string, Record<string, object>, string, boolean]>([
     { ...member, bootstrap: { members: [] } },
     'running',
     true,
+  ],
+  ['the only one of three first members that has started is released', { ...member, ...uncreated }, 'stopped', true],
+  [
+    'a first member that may have served a client is kept',
+    { ...member, ...uncreated, 'started#i-2': { claim: 'claim' } },
+    'stopped',
+    false,
   ],
   [
     'a member in a region that was given up is released',

@@ -6,6 +6,7 @@ import { phaseText, verdictText } from '#model/reports/phase.ts';
 import type { Problem } from '#model/reports/problems.ts';
 import { listHealthReasons } from '#model/reports/reasons.ts';
 import type { Assessment } from '#model/rules/assessment.ts';
+import { isBootstrapFinished } from '#model/rules/bootstrap.ts';
 import type { Description } from '../../../../agent/protocol.ts';
 import { assessCluster, waitsToJoin } from '../../../../tasks/cluster/decide/clusterPicture.ts';
 import { describeLost } from '../../../../tasks/cluster/decide/fullStrength.ts';
@@ -125,16 +126,35 @@ function notRead({ service, reason }: StatusFacts['unread'][number], facts: Stat
   return { text: `${text}. ${verdict}. ${limit}`, heading: 'record-unreachable' };
 }
 
+const describeService: Readonly<Record<Assessment['serves'], string>> = {
+  yes: 'Clients are served',
+  no: 'Clients are not served',
+  unknown: 'It is not known whether clients are served',
+};
+
 function ofRecord(facts: StatusFacts): Problem[] {
   const { bootstrap, executions } = facts;
-  if (bootstrap?.createdAt !== undefined || isUnread(facts, 'DynamoDB')) return [];
+  if (isBootstrapFinished(bootstrap) || isUnread(facts, 'DynamoDB')) return [];
   const last = executions.find(({ machine }) => machine.endsWith('ClusterBootstrap'));
   const how = last === undefined ? '' : `; ClusterBootstrap ${last.name} is ${last.status}`;
+  const service = describeService[assessCluster(facts).serves];
+  if (bootstrap?.isUnfinished)
+    return [
+      {
+        text: `the bootstrap has not finished${how}. ${service}, and their writes are kept`,
+        heading: 'bootstrap-failed',
+      },
+    ];
   const first =
     facts.group.instances.length === 0 ? [] : (bootstrap?.members ?? []).map(({ instanceId }) => instanceId);
   const lost = listAbsent(first, facts);
   const loss = lost.length === 0 ? '' : `; of its first instances, ${describeLost(lost)}`;
-  return [{ text: `the cluster has not been created${how}${loss}`, heading: 'bootstrap-failed' }];
+  return [
+    {
+      text: `the cluster has not been created${how}${loss}${first.length === 0 ? '' : `. ${service}`}`,
+      heading: 'bootstrap-failed',
+    },
+  ];
 }
 
 function ofCluster(facts: StatusFacts, assessment: Assessment): Problem[] {

@@ -73,7 +73,7 @@ async function leave(more: Partly<LeavingContext>, done: string[] = []): Promise
     observe: async () => ({ status: { ...noLeader, members: null } }),
     backups: { makeLastBackup: note('back up') },
     dormancy: { isStored: () => false, store: note('store', 'stored' as const) },
-    layout: { state: newFolder() },
+    layout: { state: newFolder(), dataDir: newFolder() },
     storeCopy: note('copy', 'backups/copy'),
     etcd: { membership: () => ({ remove: note('remove') }) },
     enter: boundedEnter(),

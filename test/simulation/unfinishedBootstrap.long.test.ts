@@ -1,0 +1,3 @@
+import { testInSimulation } from './inSimulation.ts';
+
+await testInSimulation('cluster/bootstrap/unfinishedCases.ts');
