@@ -7,7 +7,9 @@ import { etcdUrl } from '../../../agent/clients/etcd/etcdHttp.ts';
 import { open } from '../../../agent/clients/http.ts';
 import { read, write } from '../../../infra/local/rehearse/kv.ts';
 import { stateNames } from '../../../workflows/states/stateNames.ts';
+import { clientIdentity } from '../support/clientIdentity.ts';
 import { succeeds, type TestCluster, within } from '../support/cluster.ts';
+import { etcdctlAs } from '../support/etcdctl.ts';
 import { entered, startUpgrade, upgrade } from '../support/executions.ts';
 import { stayingMembers } from '../support/group.ts';
 import { beforeState } from '../support/lambdas.ts';
@@ -104,7 +106,8 @@ test.each([
   expect(halted).toMatchObject({ error: 'UpgradeNotPossible', cause: expect.stringContaining('etcdctl auth disable') });
   expect((await runs(cluster)).filter((one) => one.startsWith(threeFive))).toHaveLength(1);
 
-  await post('/auth/disable', {});
+  const etcdctl = await etcdctlAs((await stayingMembers(cluster))[0]?.address ?? '', await clientIdentity(cluster));
+  await etcdctl('auth', 'disable');
   await succeeds(upgrade(cluster, { action: 'resume' }));
   await expectUpgraded(cluster, threeFive, 3);
   expect(await read((await stayingMembers(cluster))[0]?.address ?? '', threeFive, 'color')).toBe('green');
