@@ -124,7 +124,7 @@ export const clusterMetrics = {
   ArchiveBehind: 'Seconds',
   /** How often the archive has begun again after a gap in the last 15 minutes. */
   ArchiveGaps: 'Count',
-  /** 1 while the members have a leader, and ClusterBootstrap has not finished. Absent afterwards. */
+  /** 1 until ClusterBootstrap has finished. */
   BootstrapUnfinished: 'Count',
   /** Age of the newest state that a restore test has restored. Before the first test, the age of the cluster. */
   RestoreUntestedFor: 'Seconds',
@@ -270,7 +270,7 @@ export function clusterValues(facts: ClusterMetricFacts): Values<ClusterMetric> 
     ...(dns !== null && { DnsNotOurs: Number(dns === 'notOurs'), DnsUnknown: Number(dns === 'unknown') }),
     ...(facts.archiveBehindMs !== null && { ArchiveBehind: Math.round(facts.archiveBehindMs / 1000) }),
     ...(facts.archiveGaps !== undefined && { ArchiveGaps: facts.archiveGaps }),
-    ...(facts.isBootstrapFinished === false && { BootstrapUnfinished: 1 }),
+    ...(facts.isBootstrapFinished !== undefined && { BootstrapUnfinished: Number(!facts.isBootstrapFinished) }),
     ...(facts.testedAt !== null && {
       RestoreUntestedFor: Math.round((facts.nowMs - Date.parse(facts.testedAt)) / 1000),
     }),

@@ -61,7 +61,7 @@ export function publishAgent(
         actions: ['s3:GetBucketLocation', 's3:ListBucketVersions', 's3:DeleteBucket'],
         resources: [bucket.bucketArn],
       }),
-      allowing({ actions: ['dynamodb:DeleteTable'], resources: [resources.table.tableArn] }),
+      allowing({ actions: ['dynamodb:DeleteTable', 'dynamodb:UpdateTable'], resources: [resources.table.tableArn] }),
       allowing({ actions: ['s3:GetObject'], resources: [asset.bucket.arnForObjects(asset.s3ObjectKey)] }),
       ofObjects(
         resources,
@@ -75,7 +75,6 @@ export function publishAgent(
         's3:DeleteObjectVersion',
         'The archive and the stored data have many objects.',
       ),
-      grantOf('protectTable', resources),
       grantOf('listReleases', resources),
       grantOf('storeReleases', resources),
     ),

@@ -39,11 +39,9 @@ export function createHomeAlarms(
   return createClusterAlarms(scope, settings);
 }
 
+/** A bootstrap that was stopped or has timed out raises `BootstrapUnfinished` if members run, and else `NoLeader`. */
 function createBootstrapAlarms(scope: Construct, settings: Settings, machine: StateMachine): void {
-  const ended = {
-    ClusterBootstrapFailed: countFailures(settings, 'ClusterBootstrap', machine),
-    ClusterBootstrapTimedOut: countAll(machine.metricTimedOut()),
-  };
+  const ended = { ClusterBootstrapFailed: countFailures(settings, 'ClusterBootstrap', machine) };
   createHaltAlarms(
     scope,
     settings,

@@ -282,7 +282,6 @@ function rows({ cluster, members, auth }: Settings): readonly Row[] {
       heading: 'bootstrap-failed',
       metric: of('BootstrapUnfinished', 'Maximum'),
       periods: 15,
-      missing: 'fine',
     },
     {
       id: 'LockHeldForHours',

@@ -48,7 +48,7 @@ const rows: readonly Row[] = [
   ['NoSpace', 'NoSpaceAlarms', 0, 1, 1],
   ['QuorumAtRisk', 'QuorumMargin', 1, 0, 3],
   ['ArchiveGaps', 'ArchiveGaps', 1, 2, 1],
-  ['BootstrapUnfinished', 'BootstrapUnfinished', [], 1, 15],
+  ['BootstrapUnfinished', 'BootstrapUnfinished', 0, 1, 15],
   ['RestoreTestFailed', 'RestoreTestFailed', 0, 1, 1],
   ['RestoreUntested', 'RestoreUntestedFor', 35 * 3_600, 36 * 3_600, 1],
   ['RootVolumeLow', 'RootVolumeFree', 1e9, [1e9, 5e8], 5],
