@@ -107,7 +107,7 @@ test.each([
   expect((await runs(cluster)).filter((one) => one.startsWith(threeFive))).toHaveLength(1);
 
   const etcdctl = await etcdctlAs((await stayingMembers(cluster))[0]?.address ?? '', await clientIdentity(cluster));
-  await etcdctl('auth', 'disable');
+  await etcdctl('--user=root:secret', 'auth', 'disable');
   await succeeds(upgrade(cluster, { action: 'resume' }));
   await expectUpgraded(cluster, threeFive, 3);
   expect(await read((await stayingMembers(cluster))[0]?.address ?? '', threeFive, 'color')).toBe('green');
