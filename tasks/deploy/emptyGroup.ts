@@ -6,7 +6,7 @@ import type { GroupState } from '../aws/group.ts';
 import { findGroup, setSizes, terminateInstance } from '../aws/group.ts';
 import { listClusterInstancesIn } from '../aws/instances.ts';
 import { isHeld, stayingInstances } from '../cluster/decide/groupInstances.ts';
-import { releaseUnneeded, warnUnlessDenied } from './releaseInstances.ts';
+import { isEndedInEc2, releaseUnneeded, warnUnlessDenied } from './releaseInstances.ts';
 
 /** With the retries after a denied call (respond.ts), shorter than the Lambda function's timeout. */
 const waitMs = 560_000;
@@ -23,13 +23,27 @@ export async function emptyGroup(stackId: string): Promise<boolean> {
   for (const deadline = Date.now() + waitMs; ; await sleep(pollMs)) {
     const group = await findGroup(region);
     if (group === null) return false;
-    const held = group.instances.filter(isHeld);
-    const left = [...held, ...stayingInstances(group)].map(({ instanceId }) => instanceId);
+    const left = await listLeft(group);
     if (left.length === 0 && group.desiredCapacity === 0) return true;
     if (Date.now() > deadline) throw new Error(await describeNeeded(left, region, path.split('/')[1] ?? ''));
     await terminateStaying(group).catch(warnUnlessDenied);
-    await releaseUnneeded(region, held);
+    await releaseUnneeded(region, group.instances.filter(isHeld));
   }
+}
+
+/**
+ * Returns the ids of the instances that the deletion waits for. An instance passes `Terminating` before its hook, and
+ * `Terminating:Proceed` before it is kept (Auto Scaling guide: Manage retained instances). So only EC2 shows that it has
+ * ended. The group can list a dead host for hours after that.
+ */
+async function listLeft(group: GroupState): Promise<readonly string[]> {
+  const staying = stayingInstances(group);
+  const left = group.instances.map(async (instance) => {
+    const isPassing = !isHeld(instance) && !staying.includes(instance);
+    const hasEnded = isPassing && (await isEndedInEc2(group.region, instance.instanceId).catch(warnUnlessDenied));
+    return hasEnded ? [] : [instance.instanceId];
+  });
+  return (await Promise.all(left)).flat();
 }
 
 /** The capacity affects neither an instance on standby, nor a group whose process Terminate is suspended. */

@@ -55,11 +55,16 @@ async function releaseIfUnneeded(region: string, instance: GroupInstance): Promi
   console.log(`${instanceId} is released: ${why}`);
 }
 
+/** Returns whether EC2 has begun to terminate an instance, which cannot be undone. */
+export async function isEndedInEc2(region: string, instanceId: string): Promise<boolean> {
+  const state = (await findInstance(instanceId, [region]))?.instance.state ?? 'terminated';
+  return state === 'terminated' || state === 'shutting-down';
+}
+
 /** Returns null if the disk may have the only copy of an acknowledged write. */
 async function whyUnneeded(region: string, instanceId: string): Promise<string | null> {
   // Before the record is read: it does not answer while the home region is lost.
-  const state = (await findInstance(instanceId, [region]))?.instance.state ?? 'terminated';
-  if (state === 'terminated' || state === 'shutting-down') return 'it was terminated through EC2';
+  if (await isEndedInEc2(region, instanceId)) return 'it was terminated through EC2';
   const [started, bootstrap, dormant, givenUp] = await Promise.all([
     find(`started#${instanceId}`),
     find('bootstrap'),

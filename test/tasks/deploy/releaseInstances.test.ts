@@ -94,6 +94,28 @@ describe('a deletion', () => {
     expect(changes()).toEqual([]);
   });
 
+  describe.each(['Terminating', 'Terminating:Proceed'])('with an instance in the state %s', (LifecycleState) => {
+    const passing = groupWith(0, { ...kept, LifecycleState });
+
+    test.each([
+      ['is stopped', inEc2('stopped')],
+      ['runs', inEc2('running')],
+      ['is unknown, because EC2 fails', awsError('InternalFailure')],
+    ])('keeps the retention if it %s', async (_, DescribeInstances) => {
+      answer({ ...inStatus('DELETE_IN_PROGRESS'), ...recordWith(member), DescribeInstances });
+      answer({ DescribeAutoScalingGroups: [passing, groupWith(0, kept)] });
+      await expect(remove()).rejects.toThrow('i-1');
+      expect(changes()).toEqual([]);
+    });
+
+    test.each(['shutting-down', 'terminated'])('continues if EC2 reports it as %s', async (state) => {
+      answer({ ...inStatus('DELETE_IN_PROGRESS'), ...recordWith(member), DescribeInstances: inEc2(state) });
+      answer({ DescribeAutoScalingGroups: passing });
+      await remove();
+      expect(inputsOf('UpdateAutoScalingGroup')).toHaveLength(1);
+    });
+  });
+
   test('after a failed creation does not wait for the hook of an instance without an agent', async () => {
     const inState = (LifecycleState: string) => ({ ...kept, LifecycleState });
     const groups = [groupWith(1, inState('InService')), groupWith(0, inState('Terminating:Wait')), groupWith(0)];
