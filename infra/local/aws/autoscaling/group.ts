@@ -60,6 +60,8 @@ export interface GroupMember {
   readonly launchTemplate: Group['launchTemplate'];
   /** Whether it was launched to balance the zones. */
   readonly rebalances?: boolean;
+  /** The state that follows a passing one; absent: the instance is in no such state. */
+  readonly passesTo?: 'Terminating:Wait' | 'Terminating:Retained';
 }
 
 export interface NextSteps {
@@ -80,7 +82,8 @@ export function isRetained({ lifecycleState }: GroupMember): boolean {
 
 /** Returns true if the instance is terminating, and neither a lifecycle hook nor the lifecycle policy holds it. */
 export function isReleased(member: GroupMember): boolean {
-  return isTerminating(member) && member.lifecycleState !== 'Terminating:Wait' && !isRetained(member);
+  const state = member.passesTo ?? member.lifecycleState;
+  return isTerminating(member) && state !== 'Terminating:Wait' && state !== 'Terminating:Retained';
 }
 
 const unhealthy = 'an instance was taken out of service in response to a health check';

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import type { Ec2 } from '../ec2/index.ts';
 import { atomically, type Documents, documents } from '../wire/documents.ts';
 import type { LocalContext } from '../wire/service.ts';
-import { type GroupMember, isReleased } from './group.ts';
+import { type GroupMember, isReleased, type LifecycleState } from './group.ts';
 import {
   type ActionResult,
   actionOf,
@@ -12,6 +12,13 @@ import {
   type LifecycleAction,
   type LifecycleHook,
 } from './hooks.ts';
+import { createTimers } from './timers.ts';
+
+/**
+ * How long an instance is `Terminating` before its hooks, and `Terminating:Proceed` before it is retained. AWS names
+ * these states, but no time (Auto Scaling guide: Manage retained instances). A deletion polls every 2 s.
+ */
+const passingMs = 2_500;
 
 export interface Lifecycle {
   /** By `GROUP/NAME`. */
@@ -43,12 +50,16 @@ export function createLifecycle(context: LocalContext, { ec2, members, retains, 
   const { database } = context;
   const hooks = documents<LifecycleHook>(database, 'autoscaling_hooks');
   const actions = documents<LifecycleAction>(database, 'autoscaling_actions');
+  const passings = createTimers();
   let timer: NodeJS.Timeout | undefined;
   let running = false;
 
   const waitingFor = (instanceId: string) => actions.all().filter((action) => action.instanceId === instanceId);
-  const put = (member: GroupMember, lifecycleState: GroupMember['lifecycleState']) => {
-    members.put(member.instanceId, { ...member, lifecycleState });
+  const hooksOf = ({ group }: GroupMember) => hooks.all().filter((hook) => hook.group === group);
+  const put = (member: GroupMember, lifecycleState: LifecycleState, passesTo?: GroupMember['passesTo']) => {
+    const { passesTo: _, ...rest } = member;
+    members.put(member.instanceId, { ...rest, lifecycleState, ...(passesTo && { passesTo }) });
+    if (passesTo) passLater(member);
     context.events.emit('change', { topic: 'instances', id: member.instanceId });
   };
 
@@ -63,21 +74,35 @@ export function createLifecycle(context: LocalContext, { ec2, members, retains, 
   const stateOf = (id: string) => ec2.instances().find(({ instanceId }) => instanceId === id)?.state ?? 'terminated';
 
   function terminate(member: GroupMember): void {
-    const { instanceId, group } = member;
-    const mine = hooks.all().filter((hook) => hook.group === group);
+    const { instanceId } = member;
     atomically(database, () => {
       if (stateOf(instanceId) !== 'terminated') ec2.announce(instanceId, { targetLifecycleState: 'Terminated' });
-      for (const hook of mine) {
-        const action = actionOf(hook, instanceId, randomUUID(), Date.now());
-        actions.put(action.token, action);
-      }
-      if (mine.length > 0) put(member, 'Terminating:Wait');
+      if (hooksOf(member).length > 0) put(member, 'Terminating', 'Terminating:Wait');
       else end(member, 'Terminating');
     });
+  }
+
+  function passLater({ instanceId }: GroupMember): void {
+    if (running) passings.ensure(instanceId, passingMs, () => atomically(database, () => pass(instanceId)));
+  }
+
+  function pass(instanceId: string): void {
+    const member = members.get(instanceId);
+    if (member?.passesTo === 'Terminating:Wait') beginHooks(member);
+    if (member?.passesTo !== 'Terminating:Retained') return;
+    if (retains(member.group)) put(member, 'Terminating:Retained');
+    else end(member, 'Terminating:Proceed');
+  }
+
+  function beginHooks(member: GroupMember): void {
+    const begun = hooksOf(member).map((hook) => actionOf(hook, member.instanceId, randomUUID(), Date.now()));
+    for (const action of begun) actions.put(action.token, action);
+    if (begun.length > 0) put(member, 'Terminating:Wait');
+    else end(member, 'Terminating:Proceed');
     arm();
   }
 
-  function end(member: GroupMember, lifecycleState: GroupMember['lifecycleState']): void {
+  function end(member: GroupMember, lifecycleState: LifecycleState): void {
     put(member, lifecycleState);
     if (stateOf(member.instanceId) !== 'terminated') return void ec2.terminate(member.instanceId, 'Auto Scaling');
     members.delete(member.instanceId);
@@ -96,7 +121,7 @@ export function createLifecycle(context: LocalContext, { ec2, members, retains, 
       if (result === 'ABANDON') dropActions(instanceId);
       const member = members.get(instanceId);
       if (member === null || waitingFor(instanceId).length > 0) return;
-      if (result === 'ABANDON' && retains(group)) put(member, 'Terminating:Retained');
+      if (result === 'ABANDON' && retains(group)) put(member, 'Terminating:Proceed', 'Terminating:Retained');
       else end(member, 'Terminating:Proceed');
     });
     arm();
@@ -122,7 +147,8 @@ export function createLifecycle(context: LocalContext, { ec2, members, retains, 
   }
 
   function resume(member: GroupMember): void {
-    if (isReleased(member)) end(member, member.lifecycleState);
+    if (member.passesTo) passLater(member);
+    else if (isReleased(member)) end(member, member.lifecycleState);
     else if (member.lifecycleState === 'Pending' && stateOf(member.instanceId) === 'running') launched(member);
   }
 
@@ -144,6 +170,7 @@ export function createLifecycle(context: LocalContext, { ec2, members, retains, 
     },
     stop() {
       running = false;
+      passings.cancelAll();
       clearTimeout(timer);
     },
   };

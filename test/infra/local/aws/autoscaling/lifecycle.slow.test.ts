@@ -90,13 +90,15 @@ describe('a termination hook', () => {
     const InstanceLifecyclePolicy = { RetentionTriggers: { TerminateHookAbandon: 'retain' as const } };
     await small.autoscaling.updateAutoScalingGroup({ AutoScalingGroupName, InstanceLifecyclePolicy });
     const [oldest] = await members(0, 3);
+    const readState = async () =>
+      (await group())?.Instances?.find(({ InstanceId }) => InstanceId === oldest)?.LifecycleState;
     await terminate(oldest, false);
+    expect(await readState()).toBe('Terminating');
     await members(1, 3);
     await complete(oldest, 'ABANDON');
-    expect((await group())?.Instances?.[0]).toMatchObject({
-      InstanceId: oldest,
-      LifecycleState: 'Terminating:Retained',
-    });
+    expect(await readState()).toBe('Terminating:Proceed');
+    await small.restart();
+    await eventually(async () => (await readState()) === 'Terminating:Retained');
     await small.restart();
     expect(instance(oldest)?.state).toBe('running');
     expect([await errorOf(complete(oldest)), await errorOf(terminate(oldest, true))]).toEqual(
