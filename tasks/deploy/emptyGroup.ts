@@ -65,7 +65,9 @@ async function describeNeeded(ids: readonly string[], region: string, stack: str
     stopped.length > 0
       ? `Run ${format('start-instances', stopped)}, so that their agents store the data`
       : "Their agents continue to store the data, and 'etcd-appliance status' shows what they wait for",
-    `Then continue with 'aws cloudformation delete-stack --stack-name ${stack} --region ${region}'`,
+    // CloudFormation may not stop at this resource again (docs/internals/evidence.md#beliefs-about-aws).
+    `Only when 'etcd-appliance status' shows that no disk is needed, because these instances have ended, run 'aws cloudformation delete-stack --stack-name ${stack} --region ${region}'`,
+    'An earlier attempt can delete the permissions and routes that the agents need',
     `To accept the loss of those writes instead, first run ${format('terminate-instances', ids)} (docs/deleting.md#if-the-deletion-fails)`,
   ].join('. ');
 }

@@ -88,7 +88,7 @@ describe('a deletion', () => {
     answer({ ...inStatus('DELETE_IN_PROGRESS'), ...recordWith(member), DescribeInstances: inEc2('stopped') });
     answer({ DescribeAutoScalingGroups: groupWith(0, kept) });
     await expect(remove()).rejects.toThrow(
-      /start-instances --instance-ids i-1 .*delete-stack --stack-name etcd-a .*terminate-instances/,
+      /start-instances --instance-ids i-1 .*etcd-appliance status.*delete-stack --stack-name etcd-a .*terminate-instances/,
     );
     expect(Date.now() - Date.parse(startedAt)).toBeLessThan(600_000);
     expect(changes()).toEqual([]);
