@@ -67,6 +67,14 @@ export function listRecordedVoters(facts: MembershipFacts): readonly (readonly s
   return mayBeAlone ? [...recorded, [claim.instanceId]] : recorded;
 }
 
+/** Returns the recorded voters that had ended before the cluster last started from stored data. */
+export function listVotersBeforeStart({ changes, firstMembers, dormant }: MembershipFacts): readonly string[] {
+  const last = changes.find(isListChange);
+  const { claim, resumedAt } = dormant ?? {};
+  if (claim === undefined || resumedAt === undefined || (last !== undefined && last.at >= resumedAt)) return [];
+  return (last === undefined ? firstMembers : toNames(last.after)).filter((name) => name !== claim.instanceId);
+}
+
 /** The lists do not mark learners. Members join one at a time, so only the newest one can lack its promotion. */
 function findPossibleLearner({ changes, voterIds }: MembershipFacts): string | undefined {
   const added = changes.filter(isListChange).find(isAddition)?.after.at(-1);

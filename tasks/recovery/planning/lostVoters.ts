@@ -3,11 +3,11 @@ import type { UnrecordedQuorum } from '#model/record/recoveryRecord.ts';
 import { fallBackTo } from '../../../agent/host/errors.ts';
 import { listInstances } from '../../aws/instances.ts';
 import { listPresences, readActiveRegions } from '../../aws/record.ts';
-import { regions } from '../../aws/regions.ts';
 import type { MemberReport } from '../../cluster/decide/memberReports.ts';
 import { parseTransitionTime } from '../../cluster/decide/transitionTime.ts';
-import { selectMembersIn } from '../../cluster/readRecordedMembers.ts';
-import { readVoterLists } from '../cluster/readVoters.ts';
+import { readMemberLists } from '../../cluster/readRecordedMembers.ts';
+import { readMembershipFacts } from '../cluster/readVoters.ts';
+import { listPossibleVoters, listVotersBeforeStart } from '../decide/recordedMembers.ts';
 import { findUnrecordedQuorum, type LostVoter, type LostVoterFacts } from '../decide/unrecordedQuorum.ts';
 
 interface Survivors extends Pick<LostVoterFacts, 'recordedUntilMs' | 'lastIndex'> {
@@ -20,28 +20,27 @@ interface Survivors extends Pick<LostVoterFacts, 'recordedUntilMs' | 'lastIndex'
 /** Returns null also if the table cannot be queried, which `readLoss` reports as a possible loss. */
 export async function readUnrecordedQuorum(survivors: Survivors): Promise<UnrecordedQuorum | null> {
   const { reports, stopped, giveUpRegion } = survivors;
-  const recorded = await Promise.all([readVoterLists(reports), listPresences()]).catch(fallBackTo(null));
+  const recorded = await Promise.all([readMembershipFacts(reports), listPresences()]).catch(fallBackTo(null));
   if (recorded === null) return null;
-  const [memberLists, notes] = recorded;
+  const [membership, notes] = recorded;
+  const memberLists = await readMemberLists(reports, listPossibleVoters(membership));
   const lists = memberLists.map((list) => list.filter(({ isLearner }) => !isLearner).map(({ name }) => name));
-  const known = [...stopped, ...reports.map(({ instanceId }) => instanceId)];
+  const known = [...stopped, ...reports.map(({ instanceId }) => instanceId), ...listVotersBeforeStart(membership)];
   const names = [...new Set(lists.flat())].filter((name) => name.startsWith('i-') && !known.includes(name));
   return findUnrecordedQuorum({ ...survivors, lists, notes, lost: await readEnds(names, giveUpRegion) });
 }
 
 /**
- * EC2 lists a terminated instance for about an hour (EC2 API: DescribeInstances). After that, only a voter outside the
- * home region counts: it can have outlived the table and the bucket.
+ * EC2 lists a terminated instance for about an hour (EC2 API: DescribeInstances). A voter whose end it does not tell may
+ * have run until now, so waiting never lowers the reported loss.
  */
 async function readEnds(names: readonly string[], giveUpRegion: string | undefined): Promise<readonly LostVoter[]> {
   if (names.length === 0) return [];
   const list = (region: string) => listInstances(region, { Filters: [{ Name: 'instance-id', Values: [...names] }] });
   const instances = (await Promise.all((await readActiveRegions(giveUpRegion)).map(list))).flat();
-  const far = await selectMembersIn(regions().slice(1), names);
-  return names.flatMap((name) => {
+  return names.map((name) => {
     const instance = instances.find(({ InstanceId }) => InstanceId === name);
     const endedAt = parseTransitionTime(instance?.StateTransitionReason);
-    if (endedAt !== null) return { name, endedMs: Date.parse(endedAt) };
-    return far.includes(name) ? { name, endedMs: Infinity } : [];
+    return { name, endedMs: endedAt === null ? Infinity : Date.parse(endedAt) };
   });
 }

@@ -93,17 +93,35 @@ test('the note of a follower with further entries does not excuse the time befor
   await expect(plan()).rejects.toMatchObject(fault('PreflightFailed', 'were a quorum'));
 });
 
-test.each([
-  ['eu-north-1a', true],
-  ['eu-west-1a', false],
-])('voters in %s that EC2 has forgotten can have outlived the archive: %s', async (zone, expected) => {
+test.each<[string, (name: string) => void]>([
+  ['has forgotten them', () => {}],
+  ['names no time', (name) => instance(name, 'terminated', { stateReason: 'Server.InternalError', terminatedAt: now })],
+])('lost voters need a confirmation if EC2 %s', async (_, lose) => {
+  for (const name of [one, two, three]) lose(name);
+  await expect(plan()).rejects.toMatchObject(fault('PreflightFailed', `after ${at(20)}`));
+  expect(await plan({ confirm: 'etcd' })).toMatchObject({ loss: expect.stringContaining('unknown') });
+});
+
+test('voters in a region that is given up can have outlived the archive', async () => {
   stubVariable('REGIONS', 'eu-west-1,eu-north-1');
   await survive(one, 35);
-  await record({ [`started#${two}`]: { zone }, [`started#${three}`]: { zone } });
+  await record({ [`started#${two}`]: { zone: 'eu-north-1a' }, [`started#${three}`]: { zone: 'eu-north-1a' } });
   const facts = { reports: [], stopped: [one], giveUpRegion: 'eu-north-1', recordedUntilMs: ms(20), lastIndex: 35 };
-  expect(await readUnrecordedQuorum(facts)).toEqual(
-    expected ? { members: [two, three], since: at(20), until: null } : null,
-  );
+  expect(await readUnrecordedQuorum(facts)).toEqual({ members: [two, three], since: at(20), until: null });
+});
+
+test('forgotten voters need no confirmation if they were no quorum', async () => {
+  await survive(one, 35);
+  terminate(two, 24);
+  expect(await plan()).not.toHaveProperty('loss');
+});
+
+test('forgotten voters need no confirmation if the cluster has started from stored data since', async () => {
+  const successor = 'i-0000000000000000f';
+  const data = { key: 'data/etcd/member-1.tar.gz', member: one, etcdVersion: '3.5.21' };
+  await record({ dormant: { token: 3, data, claim: { instanceId: successor }, resumedAt: at(-30) } });
+  terminate(successor, 24);
+  expect(await plan()).not.toHaveProperty('loss');
 });
 
 async function stop(...copies: ReturnType<typeof copyOf>[]): Promise<void> {

@@ -2,7 +2,7 @@
 import { beforeEach, expect, test } from '@jest/globals';
 import { beginRecovery } from '../../../tasks/recovery/cluster/members.ts';
 import { handler } from '../../../tasks/recovery/planning/planRecovery.ts';
-import { deny, execution, fault, lock, member, now, one, record, three, two } from '../localCluster.ts';
+import { at, deny, execution, fault, instance, lock, member, now, one, record, three, two } from '../localCluster.ts';
 import { part, shortArchive, useLocalArchive } from './localArchive.ts';
 
 useLocalArchive();
@@ -65,6 +65,8 @@ test.each<[string, object]>([
   ['its agent', { problems: [{ heading: 'quorum-permanently-lost' }] }],
 ])('no confirmation is needed if the only member left has no quorum according to %s', async (_what, more) => {
   member(one, { ...failing('timed out'), ...more });
+  const stateReason = `User initiated (${at(24).slice(0, 19).replace('T', ' ')} GMT)`;
+  for (const name of [two, three]) instance(name, 'terminated', { stateReason, terminatedAt: now });
   expect(await plan()).toMatchObject({ members: [one] });
 });
 
