@@ -22,6 +22,11 @@ const ofCredentials =
 /** As `THROTTLING_ERROR_CODES` of `@smithy/core/retry`. EC2 and S3 send theirs with the status 503. */
 const ofThrottling =
   /Throttl|^((Request|Bandwidth)LimitExceeded|(LimitExceeded|ProvisionedThroughputExceeded|TooManyRequests|TransactionInProgress)Exception|PriorRequestNotComplete|SlowDown)$/;
+/**
+ * Auto Scaling answers with the status 500 while another update is pending, or its role is not ready (API reference:
+ * UpdateAutoScalingGroup). The SDK's name for the first error ends with `Fault`.
+ */
+const ofBusyGroup = /^(ResourceContention(Fault)?|ServiceLinkedRoleFailure)$/;
 const ofDenial = /AccessDenied|UnauthorizedOperation|NotAuthorized/;
 /** Timeouts, server errors, and the errors of a socket (connect(2), send(2)). */
 const ofOutage =
@@ -36,7 +41,7 @@ export function classifyFailedCall(error: unknown): CallFailure {
   const is = (kind: RegExp) => kind.test(name) || kind.test(code);
   const status = $metadata?.httpStatusCode ?? 0;
   if (is(ofCredentials)) return 'noCredentials';
-  if (is(ofThrottling) || status === 429) return 'throttled';
+  if (is(ofThrottling) || is(ofBusyGroup) || status === 429) return 'throttled';
   if (is(ofDenial)) return 'denied';
   if (is(ofOutage) || status >= 500) return 'unreachable';
   // The code depends on the resolver. On Amazon Linux it can be EBUSY (github.com/nodejs/node/issues/31189).

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals';
 import { errorText } from '../../../infra/cli/shared/exit.ts';
 import { clearAccountCaches } from '../../../tasks/aws/clients.ts';
+import { listGroups } from '../../../tasks/aws/group.ts';
 import { listInstances } from '../../../tasks/aws/instances.ts';
 import { namePassingError } from '../../../tasks/aws/passingErrors.ts';
 import { unlessSilent } from '../../../tasks/aws/silentRegion.ts';
@@ -82,6 +83,15 @@ test.each<[string, readonly Reply[], string]>([
   await serve(replies);
   expect(await judge()).toBe(expected);
 });
+
+test.each(['ResourceContention', 'ServiceLinkedRoleFailure'])(
+  'a region whose Auto Scaling answers with %s is not silent, and the state retries',
+  async (code) => {
+    await serve([ofQuery(500, code)]);
+    const failure = await unlessSilent(listGroups(far, {})).catch(namePassingError);
+    expect(failure).toMatchObject({ name: 'AwsUnavailable' });
+  },
+);
 
 test('a region is not silent if the deadline passes in the pause after throttling', async () => {
   const received = await serve([throttled]);
