@@ -95,7 +95,7 @@ export const bucketKeys = {
   /** The data of a cluster without members, which instances may read. The two keys are used alternately. */
   dormant: (clusterToken: string) =>
     [`data/${clusterToken}/member-1.tar.gz`, `data/${clusterToken}/member-2.tar.gz`] as const,
-  /** The same for the data of a kept instance. Several of those can upload at the same time. */
+  /** The same for members that compare their logs. Several of those can upload at the same time. */
   kept: (clusterToken: string, instanceId: string) => `data/${clusterToken}/kept-${instanceId}.tar.gz`,
 } as const;
 

@@ -3,10 +3,7 @@
  * all other members are lost. etcd is stopped first, so that no write is acknowledged after the data was read.
  */
 
-import { getRecordedCoverage } from '#model/data/coverage.ts';
 import { describeDifferingData, listDifferingMembers } from '#model/data/memberData.ts';
-import { compareWithNotes, describeLateArchive } from '#model/data/overdueWrites.ts';
-import type { ArchiveRecord } from '#model/formats/archive.ts';
 import {
   type DormantRecord,
   isSuperseded,
@@ -14,7 +11,6 @@ import {
   mostLostWrites,
   type StoredData,
 } from '#model/record/dormant.ts';
-import type { LogEnd } from '#model/record/logEnd.ts';
 import type { StoreNotes } from '#model/rules/leaveStep.ts';
 import { reachesFurther } from '#model/rules/recovery.ts';
 import { archiveMember, findLogDamage } from '#storage/dataArchive.ts';
@@ -24,7 +20,7 @@ import type { Uploaded } from '../../clients/aws/awsUploads.ts';
 import { connectToRunningEtcd } from '../../clients/etcd/currentClient.ts';
 import { healthKeys } from '../../clients/etcd/etcdClient.ts';
 import { hashStream } from '../../host/checksums.ts';
-import { describeError, fallBackTo, logIfProgrammingError } from '../../host/errors.ts';
+import { describeError, logIfProgrammingError } from '../../host/errors.ts';
 import { markersOnRoot } from '../../host/markers.ts';
 import { bucketKeys } from '../../protocol.ts';
 import type { AgentBasics } from '../runtime/basics.ts';
@@ -56,7 +52,9 @@ export function createDormancy(parts: Parts, flush: () => Promise<void>): Dorman
     const hasResumed = Date.parse(before?.resumedAt ?? '') > Date.parse(data.storedAt);
     if (hasResumed || isSuperseded(before, data.member))
       return log('stored data is superseded', { data, by: before?.data }, 'warn');
-    if (!(await record.replaceDormant(before, { data }))) throw new Error('the record was changed concurrently');
+    const lastStartAt = data.unchecked && before?.resumedAt;
+    if (!(await record.replaceDormant(before, { data: { ...data, ...(lastStartAt && { lastStartAt }) } })))
+      throw new Error('the record was changed concurrently');
     log('cluster is dormant', { data });
     await record.audit({
       what: `the data of ${data.member} is stored in ${data.key}`,
@@ -68,7 +66,7 @@ export function createDormancy(parts: Parts, flush: () => Promise<void>): Dorman
   /** etcd must be stopped. */
   async function upload(position: RaftPosition, hasQuorum: boolean, notes: StoreNotes): Promise<StoredData> {
     const data = {
-      ...(await uploadAndVerifyData(parts, position)),
+      ...(await uploadAndVerifyData(parts, position, notes)),
       ...(await compareWithArchive(parts)),
       // The watches of old clients end then, instead of missing events.
       ...(!hasQuorum && { passesRevisions: mostLostWrites }),
@@ -86,11 +84,13 @@ export function createDormancy(parts: Parts, flush: () => Promise<void>): Dorman
       if (!marker.exists()) {
         const position = await readRaftPosition(parts);
         const differs = listDifferingMembers(await record.readData()).includes(identity.instanceId);
-        if (differs && (await record.readBackup())?.last !== undefined) return 'differs';
+        // Only a comparison shows that the stored data has the writes of this member, also if its own data is of no use.
+        const isCompared = isUnchecked(await record.readDormant(), identity.instanceId);
+        if (!isCompared && differs && (await record.readBackup())?.last !== undefined) return 'differs';
         let refusal: 'wanted' | 'behind' | null = null;
         const stored = supervisor.swap('termination', async () => {
           // This member was partitioned before the others were lost.
-          if (await isBehindArchive(parts)) refusal = 'behind';
+          if (!isCompared && (await isBehindArchive(parts))) refusal = 'behind';
           if (refusal !== null) throw new Error('the archive has newer writes');
           const data = {
             ...(await upload(position, hasQuorum, notes)),
@@ -121,10 +121,17 @@ async function recordComparison({ record, log }: Parts, before: DormantRecord, o
   const stored = before.data;
   if (own.end === undefined) throw new Error(`the log in ${own.key} cannot be read, so it may have later writes`);
   const best = stored.end === undefined || reachesFurther(own.end, stored.end) ? own : stored;
-  const data = { ...best, unchecked: stored.unchecked?.filter((name) => name !== own.member) ?? [] };
+  // Its data differs from the majority's. It stays unchecked, so that RecoverCluster decides about its further writes.
+  if (best === own && own.warnings !== undefined) return log('stored data not replaced', { own, stored }, 'warn');
+  const { unchecked = [], lastStartAt } = stored;
+  const data = {
+    ...best,
+    unchecked: unchecked.filter((name) => name !== own.member),
+    ...(lastStartAt && { lastStartAt }),
+  };
   if (!(await record.replaceDormant(before, { data }))) throw new Error('the record was changed concurrently');
   log('stored data compared', { data });
-  const why = `${own.member} was kept, and has compared its log`;
+  const why = `${own.member} has compared its log`;
   await record.audit({ what: `the data of ${data.member} is stored in ${data.key}`, why, after: data });
 }
 
@@ -156,9 +163,7 @@ async function compareWithArchive(parts: Parts): Promise<Pick<StoredData, 'end' 
     const end = surveyLog(layout.dataDir, archive, healthKeys)?.end;
     if (end === undefined) return {};
     const isOwn = archive !== null && archive.clusterId === readLogState(layout.dataDir, false)?.clusterId;
-    if (!isOwn) return { end };
-    if (!reachesFurther({ lastTerm: archive.last.term, lastIndex: archive.last.index }, end))
-      return { end, ...(await readOverdueLoss(parts, end, archive)) };
+    if (!isOwn || !reachesFurther({ lastTerm: archive.last.term, lastIndex: archive.last.index }, end)) return { end };
     const text = `the stored log ends at entry ${end.lastIndex}, and the archived one at ${archive.last.index}, so writes until ${archive.at} may be lost (their number is unknown). No backup has them (docs/runbook.md#writes-lost)`;
     return { end, loss: { writes: 0, text } };
   } catch (error) {
@@ -166,26 +171,6 @@ async function compareWithArchive(parts: Parts): Promise<Pick<StoredData, 'end' 
     // This may be the only copy of the data, so nothing prevents its record.
     return {};
   }
-}
-
-/** Returns the writes that only lost members had, because this one was behind them while the archive was late. */
-async function readOverdueLoss(
-  { identity, layout, record }: Parts,
-  end: LogEnd,
-  archive: ArchiveRecord,
-): Promise<Pick<StoredData, 'loss'>> {
-  const others = (markersOnRoot(layout.state).voters.read() ?? []).filter((name) => name !== identity.instanceId);
-  const read = await Promise.all(others.map((name) => record.readPresence(name))).catch(fallBackTo(null));
-  const backup = await record.readBackup().catch(fallBackTo(null));
-  const late = compareWithNotes(end, {
-    notes: read?.filter((note) => note !== null) ?? null,
-    clusterId: archive.clusterId,
-    archivedUntilMs: getRecordedCoverage(archive, backup?.last).untilMs,
-  });
-  if (late.verdict === 'none') return {};
-  const isLost = late.verdict === 'lost';
-  const text = `${describeLateArchive(late)}, so the writes that only lost members had ${isLost ? 'are' : 'may be'} lost (their number is unknown, docs/runbook.md#writes-lost)`;
-  return { loss: { writes: Number(isLost), text } };
 }
 
 type RaftPosition = Pick<StoredData, 'clusterId' | 'raftIndex'>;
@@ -220,7 +205,7 @@ async function uploadLastCopy(parts: Parts, key: string, etcdVersion: string): P
 }
 
 /** Uploads the data, and downloads it again: S3 verifies the checksum, but not that an instance may read the object. */
-async function uploadAndVerifyData(parts: Parts, position: RaftPosition): Promise<StoredData> {
+async function uploadAndVerifyData(parts: Parts, position: RaftPosition, notes: StoreNotes): Promise<StoredData> {
   const { identity, disk, record, supervisor, download, clock } = parts;
   const member = disk.member();
   const etcdVersion = supervisor.version ?? member?.version;
@@ -229,7 +214,8 @@ async function uploadAndVerifyData(parts: Parts, position: RaftPosition): Promis
   // The object that the record names is not overwritten before the record names the new one.
   const keys = bucketKeys.dormant(clusterToken);
   const unused = before?.data.key === keys[0] ? keys[1] : keys[0];
-  const key = isUnchecked(before, identity.instanceId) ? bucketKeys.kept(clusterToken, identity.instanceId) : unused;
+  const mayOthersUpload = notes.unchecked !== undefined || isUnchecked(before, identity.instanceId);
+  const key = mayOthersUpload ? bucketKeys.kept(clusterToken, identity.instanceId) : unused;
   const file = await uploadLastCopy(parts, key, etcdVersion);
   const stored = await download(key, transferTimeoutMs);
   if (stored === null) throw new Error(`${key} cannot be read from the bucket after it was uploaded`);

@@ -64,12 +64,6 @@ export function createResumption(context: AgentContext): Resumption {
     return confirmations.confirmed(instanceId, instance === null || instance.state === 'terminated');
   }
 
-  async function listKept(unchecked: readonly string[]): Promise<readonly string[]> {
-    if (unchecked.length === 0) return [];
-    const { others } = await context.others(unchecked);
-    return others.filter(({ name, gone }) => unchecked.includes(name) && !gone).map(({ name }) => name);
-  }
-
   async function homeWantsMembers(): Promise<boolean> {
     const settings = await record.readSettings();
     if (settings === null) throw new Error('the cluster record has no settings');
@@ -120,7 +114,6 @@ export function createResumption(context: AgentContext): Resumption {
         record: dormant,
         instanceId,
         claimantIsGone: claim !== undefined && claim.instanceId !== instanceId && (await isClaimantGone(claim)),
-        kept: claim === undefined ? await listKept(dormant.data.unchecked ?? []) : [],
         leftToHome: region !== homeRegion && (await homeWantsMembers()),
       });
       if (action === 'wait') return { spec: null, reason };

@@ -48,25 +48,16 @@ export function storeData(
   step: Extract<LeaveStep, { action: 'store' }>,
 ): Promise<StepOutcome> {
   const { action, as, reason, ...notes } = step;
-  if (as === 'survivor') return storeSurvivor(context);
+  if (as === 'survivor') return storeSurvivor(context, notes);
   // The stored data decides, whatever the capacity is: a quorum of kept instances must not continue beside it.
   return storeLastMember(context, async () => as === 'kept' || isUnwanted(context), notes);
 }
 
-/** Stores the data of a member without a quorum whose peers are all terminated. A new instance starts with it. */
-async function storeSurvivor(context: LeavingContext): Promise<StepOutcome> {
+/** Stores the data of a member without a quorum whose peers are all terminated. */
+async function storeSurvivor(context: LeavingContext, storeNotes: StoreNotes): Promise<StepOutcome> {
   const { notes, observe, others: findOthers } = context;
   const listed = (await observe()).status.members ?? notes.voters() ?? [];
-  return storeLastMember(context, async () => areAllOthersGone(await findOthers(listed, 'fresh')));
-}
-
-/** Uploads a copy of the data, which another member stores for the next start. */
-export async function leaveToBetterMember({ storeCopy, clock }: AgentContext, reason: string): Promise<StepOutcome> {
-  const key = await storeCopy().catch(async (error: Error) => {
-    await clock.sleep(storeAgainMs);
-    throw error;
-  });
-  return { action: 'go', reason: `${reason}. A copy of the data here is in ${key}` };
+  return storeLastMember(context, async () => areAllOthersGone(await findOthers(listed, 'fresh')), storeNotes);
 }
 
 /**
@@ -76,7 +67,7 @@ export async function leaveToBetterMember({ storeCopy, clock }: AgentContext, re
 async function storeLastMember(
   context: LeavingContext,
   isLast: () => Promise<boolean>,
-  notes: StoreNotes = {},
+  notes: StoreNotes,
 ): Promise<StepOutcome> {
   const { dormancy, observe, reports, identity, enter, clock } = context;
   enter('leaving', 'no other member is left: uploading the data to the bucket');

@@ -18,7 +18,7 @@ import { type Done, type TurnInHand, turnMs } from '../runtime/membershipTurns.t
 import type { ClusterState } from '../runtime/view/clusterView.ts';
 import { releaseHere } from './endedInstances.ts';
 import { findForeignVoters } from './foreignVoters.ts';
-import { holdInstance, leaveToBetterMember, type StepOutcome, storeData } from './lastMember.ts';
+import { holdInstance, type StepOutcome, storeData } from './lastMember.ts';
 import { readClusterFacts, readInstanceFacts } from './leaveFacts.ts';
 import { removeMember } from './removeMember.ts';
 import { removeOwn } from './removeOwn.ts';
@@ -101,10 +101,9 @@ async function decide(
 
 async function takeNextStep(context: LeavingContext, leaving: Leaving, need: Need): Promise<StepOutcome> {
   const { step, state, code = 'other' } = await decide(context, leaving, need);
-  if ((step.action === 'store' || step.action === 'copy') && (await confirmNeverCreated(context)))
+  if (step.action === 'store' && (await confirmNeverCreated(context)))
     return { action: 'go', reason: 'the cluster was never created, and no client has written to this member' };
   if (step.action === 'store') return storeData(context, step);
-  if (step.action === 'copy') return leaveToBetterMember(context, step.reason);
   context.reports.set('dormancy', []);
   if (step.action === 'backUp') {
     await context.backups.makeLastBackup();

@@ -73,10 +73,12 @@ export interface StoredData {
   /** End of the log of the last member. Absent for other data, and with agents of earlier releases. */
   readonly end?: DataEnd;
   /**
-   * Instances whose disks may have later writes, because they were silent while the last member had no quorum. They are
-   * kept, and no instance starts with this data, until each has compared its log or is terminated. Absent: none.
+   * Members whose disks may have later writes, because the last member had no quorum. Their instances are kept. No
+   * instance starts with this data until each has compared its log, or RecoverCluster has chosen it. Absent: none.
    */
   readonly unchecked?: readonly string[];
+  /** ISO 8601, beside `unchecked`: when the cluster had last started from stored data. An older archive has another log. */
+  readonly lastStartAt?: string;
   /** It was stored after the last backup of a deletion, so a return can restore another state instead. */
   readonly followsLastBackup?: true;
   /** Writes that another source knew of, and that this data lacks: how many at least, and a sentence with the remedy. */
@@ -117,6 +119,11 @@ export function isUnchecked(record: DormantRecord | null, instanceId: string): b
   return isDormant(record) && record.data.unchecked?.includes(instanceId) === true;
 }
 
+/** Returns the stored data if it may lack acknowledged writes, so that no instance starts with it; otherwise null. */
+export function findUncheckedData(record: DormantRecord | null): StoredData | null {
+  return isDormant(record) && record.claim === undefined && record.data.unchecked?.length ? record.data : null;
+}
+
 /** Returns whether an instance may end, because the stored data has every acknowledged write of its disk. */
 export function isCovered(record: DormantRecord | null, instanceId: string): boolean {
   return isDormant(record) && record.claim?.instanceId !== instanceId && !isUnchecked(record, instanceId);
@@ -127,8 +134,6 @@ export interface ResumeFacts {
   readonly instanceId: string;
   /** Whether EC2 reports that the instance with the claim is terminated. */
   readonly claimantIsGone: boolean;
-  /** Those of `StoredData.unchecked` that EC2 does not report as terminated. Absent: none. */
-  readonly kept?: readonly string[];
   /** Whether the home region must restart the cluster: it has the quorum, and wants members. */
   readonly leftToHome: boolean;
 }
@@ -142,13 +147,7 @@ export interface ResumeDecision {
  * Selects exactly one instance to restart the cluster. A claim ends if its instance is terminated, or gives it up
  * before it has the data, never after a timeout.
  */
-export function decideResume({
-  record,
-  instanceId,
-  claimantIsGone,
-  kept = [],
-  leftToHome,
-}: ResumeFacts): ResumeDecision {
+export function decideResume({ record, instanceId, claimantIsGone, leftToHome }: ResumeFacts): ResumeDecision {
   const { claim, data } = record;
   const stored = `the data that ${data.member} stored at ${data.storedAt}`;
   if (claim?.instanceId === instanceId) return { action: 'start', reason: `the cluster starts from ${stored}` };
@@ -157,8 +156,12 @@ export function decideResume({
       action: 'wait',
       reason: `${claim.instanceId} starts the cluster from ${stored}: this instance joins then`,
     };
-  if (kept.length > 0)
-    return { action: 'wait', reason: `${kept.join(', ')} may have later writes than ${stored}: start those instances` };
+  const unchecked = findUncheckedData(record)?.unchecked ?? [];
+  if (unchecked.length > 0)
+    return {
+      action: 'wait',
+      reason: `${unchecked.join(', ')} may have later writes than ${stored}: start those instances, or RecoverCluster if they are terminated`,
+    };
   if (leftToHome) return { action: 'wait', reason: `an instance of the home region starts the cluster from ${stored}` };
   const before = claim === undefined ? '' : `; ${claim.instanceId}, which had claimed it, is terminated`;
   return { action: 'claim', reason: `this instance claims ${stored}${before}` };

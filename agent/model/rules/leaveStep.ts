@@ -83,11 +83,9 @@ export type LeaveStep = { readonly reason: string } & (
   | { readonly action: 'wait' | 'readCluster' | 'backUp' | 'drain' | 'go' }
   /**
    * Uploads the data for the next start of the cluster. `survivor`: members are wanted, but all others are lost. `kept`:
-   * it replaces the stored data if its log reaches further.
+   * its log is compared with those of the other members, and the one that reaches furthest stays.
    */
   | ({ readonly action: 'store'; readonly as: 'unwanted' | 'survivor' | 'kept' } & StoreNotes)
-  /** Uploads a copy of the data, and goes. */
-  | { readonly action: 'copy' }
   | { readonly action: 'handOver'; readonly to: string }
   | { readonly action: 'remove'; readonly memberId: string; readonly stopsFirst: boolean }
   | { readonly action: 'removeOther'; readonly memberId: string }
@@ -179,8 +177,13 @@ function whyNoMemberTakesClients({ members, memberId, restarting, terminating }:
 
 function decideWithoutQuorum(cluster: WithoutQuorum, instanceId: string): LeaveStep {
   const { isUnwanted, isLastUnwanted, answersReads, fails, listed, voters, rest } = cluster;
-  // Without a quorum, the last instance has the best copy.
-  const last = { action: 'store', as: 'unwanted', reason: 'this is the last instance' } as const;
+  // Any other voter can have writes that this member lacks, also one that is terminated.
+  const otherVoters = (voters.length > 0 ? voters : (listed ?? [])).filter((name) => ![instanceId, ''].includes(name));
+  const store = (as: 'unwanted' | 'survivor' | 'kept', reason: string, silent: readonly string[] = []): LeaveStep => {
+    const unchecked = answersReads ? [] : [...new Set([...otherVoters, ...silent])];
+    return { action: 'store', as, reason, ...(unchecked.length > 0 && { unchecked }) };
+  };
+  const last = store('unwanted', 'this is the last instance');
   // Of fewer than three voters, the others have no quorum.
   if (isLastUnwanted && voters.length < 3) return last;
   if ('unknown' in rest) return { action: 'wait', reason: `${cluster.reason}; ${rest.unknown}` };
@@ -189,18 +192,21 @@ function decideWithoutQuorum(cluster: WithoutQuorum, instanceId: string): LeaveS
   if (answersReads) return wait;
   // A member that is not listed has left, or is a learner: others have newer data. The etcd of an only member that
   // just restarts answers again, and its successor joins.
-  if (listed?.includes(instanceId) && (listed.length > 1 || fails) && areAllOthersGone(rest))
-    return { action: 'store', as: 'survivor', reason: 'all other members are terminated' };
+  const mayBeLast = listed?.includes(instanceId) === true && (listed.length > 1 || fails);
+  if (mayBeLast && areAllOthersGone(rest)) return store('survivor', 'all other members are terminated');
   // Without members that are wanted, no quorum is worth waiting for. The disks of silent instances are compared later.
   const silent = isUnwanted
     ? rest.others.filter(({ gone, isStranded, isLeaving }) => !gone && isStranded && !isLeaving)
     : [];
-  const awake = { ...rest, others: rest.others.filter((one) => !silent.includes(one)) };
-  if (silent.length > 0 && rest.ownLog !== null && areAllOthersGone(awake))
-    return { ...last, unchecked: silent.map(({ name }) => name), reason: 'all other instances are silent' };
-  const best = findBetterLeaver(awake, instanceId);
-  if (best === null) return wait;
-  return { action: 'copy', reason: `${best} stores the data of the cluster: its log reaches as far as the one here` };
+  const awake = rest.others.filter((one) => !one.gone && !silent.includes(one));
+  if (silent.length + awake.length === 0 || !(isUnwanted || mayBeLast)) return wait;
+  if (!isBestLeaver({ ...rest, others: awake }, instanceId)) return wait;
+  const reason = 'all other instances leave too or are silent, and no known log reaches further';
+  return store(
+    isUnwanted ? 'unwanted' : 'kept',
+    reason,
+    silent.map(({ name }) => name),
+  );
 }
 
 /** Returns whether EC2 reports all other members as terminated. */
@@ -221,14 +227,13 @@ function othersContinue(voters: readonly string[], { others }: OtherInstances): 
 }
 
 /**
- * Returns a member to which this one leaves the data, if all others leave too: they would wait for each other for
- * ever. The member whose log reaches furthest stays until it is the last one.
+ * Returns whether all others leave too, and this member's log reaches furthest. They would wait for each other for ever.
+ * So this one stores its data first, and the others then compare theirs with it.
  */
-function findBetterLeaver({ others, silentRegions, ownLog }: OtherInstances, instanceId: string): string | null {
-  const left = others.filter(({ gone }) => !gone);
-  if (ownLog === null || silentRegions.length > 0 || left.some(({ isLeaving, log }) => !isLeaving || log === null))
-    return null;
-  const isBetter = ({ name, log }: OtherMember) =>
-    log !== null && (reachesFurther(log, ownLog) || (!reachesFurther(ownLog, log) && name < instanceId));
-  return left.find(isBetter)?.name ?? null;
+function isBestLeaver({ others, silentRegions, ownLog }: OtherInstances, instanceId: string): boolean {
+  if (ownLog === null || silentRegions.length > 0) return false;
+  return others.every(
+    ({ name, log, isLeaving }) =>
+      isLeaving && log !== null && (reachesFurther(ownLog, log) || (!reachesFurther(log, ownLog) && instanceId < name)),
+  );
 }

@@ -1,7 +1,7 @@
 /** The ways back to a quorum while all regions answer. Halts and `status` take them from here. Pure. */
 
 import { blocksJoining } from '#model/record/adoption.ts';
-import { isDormant } from '#model/record/dormant.ts';
+import { findUncheckedData, isDormant } from '#model/record/dormant.ts';
 import { isRunning, mayAdviseRecovery } from '#model/rules/assessment.ts';
 import { assessCluster, isStopped, isSwitchedOff, type SeenCluster } from '../../cluster/decide/clusterPicture.ts';
 import { buildWait, type WayOut } from './wayOut.ts';
@@ -37,11 +37,23 @@ export function listWaysToRecovery(seen: SeenCluster): readonly WayOut[] {
   return [buildWait(`keep every write, start ${stopped.join(', ')} and check again`), lastResort];
 }
 
+/** Returns the recovery if the stored data may lack writes, and no instance is left that could have them; else none. */
+export function listWaysFromUncheckedData({ dormant = null, group, silent }: SeenCluster): readonly WayOut[] {
+  const unchecked = findUncheckedData(dormant)?.unchecked;
+  const isLeft = group.instances.some(
+    ({ instanceId, state, isTerminated }) => unchecked?.includes(instanceId) && !isTerminated && state !== 'terminated',
+  );
+  if (unchecked === undefined || isLeft || silent.length > 0) return [];
+  return [{ ...recovery, goal: 'plan a recovery from the stored data and the archive' }];
+}
+
 /**
  * Returns the ways for a cluster that is switched off, or starts from its stored data; none for any other.
  * @param afterwards the ways once it runs again
  */
 export function listWaysFromSwitchOff(seen: SeenCluster, afterwards: readonly WayOut[] = []): readonly WayOut[] {
+  const fromUnchecked = listWaysFromUncheckedData(seen);
+  if (fromUnchecked.length > 0) return fromUnchecked;
   const isStored = isDormant(seen.dormant ?? null);
   const later = afterwards.map((way) => ({ ...way, goal: `${way.goal}, once the cluster runs again` }));
   if (!isSwitchedOff(seen))

@@ -1,6 +1,6 @@
 import type { LeaseChoice } from '#model/data/leases.ts';
 import { type DataSize, whyVolumeIsTooSmall } from '#model/data/volumeSpace.ts';
-import { type DormantRecord, isDormant, type StoredData } from '#model/record/dormant.ts';
+import { type DormantRecord, findUncheckedData, isDormant, type StoredData } from '#model/record/dormant.ts';
 import type { Damage } from '#model/record/recoveryRecord.ts';
 import { classifyFailedCall } from '#model/reports/failedCalls.ts';
 import { Fault } from '#model/reports/faults.ts';
@@ -21,6 +21,7 @@ import {
   readMembershipTurn,
   readRecovering,
   readSettings,
+  replaceDormant,
 } from '../../aws/record.ts';
 import { writeOwnRecord } from '../../lock/operationRecord.ts';
 import type { Handler } from '../../operations.ts';
@@ -95,6 +96,7 @@ export const handler: Handler<'restoreClone'> = async ({ execution }) => {
   if (isDormant(dormant)) {
     if (wasDeleted && dormant.data.followsLastBackup && asksForRestore(readCloneSource())) return store([]);
     if (wasDeleted || bootstrap === null) await refuseOtherState(dormant.data);
+    if (wasDeleted) await reportUncheckedAsLost(dormant);
     return { etcdVersion: dormant.data.etcdVersion, isRestored: true };
   }
   // Members that this cluster did not start still serve, and the new instances join them.
@@ -176,6 +178,19 @@ async function refuseOtherState({ member }: StoredData): Promise<void> {
     'PreflightFailed',
     `restoreFrom asks for ${snapshot ?? to}, but the cluster has stored other data, with which it starts. Set restoreFrom to {"cluster": "${environment('CLUSTER')}"}, and restore that state with RecoverCluster`,
   );
+}
+
+/**
+ * Lets a deleted cluster return with data that was not compared with all voters. Their disks ended before the stack did.
+ * Like every clone, it reports the loss, and does not ask.
+ */
+async function reportUncheckedAsLost(dormant: DormantRecord): Promise<void> {
+  const found = findUncheckedData(dormant);
+  if (found === null) return;
+  const { unchecked = [], ...data } = found;
+  const text = `${data.member} stored its data without a quorum, so the writes that only ${unchecked.join(', ')} had may be lost (their number is unknown, docs/runbook.md#writes-lost)`;
+  if (!(await replaceDormant(dormant, { ...data, loss: data.loss ?? { writes: 0, text } })))
+    throw new Error('the item `dormant` was changed concurrently');
 }
 
 interface PreparedSource {

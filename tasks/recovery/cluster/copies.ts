@@ -7,6 +7,7 @@ import { copyFrom, listKeys } from '../../aws/objects.ts';
 import { putCopy, read } from '../../aws/record.ts';
 import { readClusterToken } from '../archive/archive.ts';
 import { readCompleteness } from '../choosing/completeUntil.ts';
+import { convertStoredDataToCopy } from '../decide/recoveryPhase.ts';
 
 type OldCluster = Pick<RecoveringRecord, 'dormantToken' | 'members'>;
 
@@ -53,15 +54,14 @@ export function getCompleteness(data: StoredData): Pick<StoredData, 'completeUnt
 }
 
 /**
- * Copies the stored data of a cluster without members, for an undo. The original is overwritten the next time that the
- * capacity is set to 0.
+ * Copies the stored data of a cluster without members, for the choice or for an undo. The original can be overwritten
+ * the next time that the capacity is set to 0.
  */
 export async function keepCopy(data: StoredData, dormantToken: number): Promise<void> {
-  const { member, key: sourceKey, bytes, sha256, etcdVersion, v2Api } = data;
+  const { member, key: sourceKey, bytes } = data;
   const place = { clusterToken: await readClusterToken(), atMs: Date.now(), operation: 'recover-cluster', member };
   const key = bucketKeys.backup(place);
   await copyFrom(environment('BUCKET'), sourceKey, key, bytes);
-  const log = { lastTerm: 0, lastIndex: 0 };
-  const copy = { member, key, bytes, sha256, etcdVersion, v2Api, log, ...getCompleteness(data) };
-  await putCopy(member, { dormantToken, data: copy });
+  const copy = { ...convertStoredDataToCopy(data), key, ...getCompleteness(data) };
+  await putCopy(member, { dormantToken, data: { ...copy, log: copy.log ?? { lastTerm: 0, lastIndex: 0 } } });
 }

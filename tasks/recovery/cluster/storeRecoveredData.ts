@@ -27,7 +27,7 @@ import {
   listUnusedCopies,
   rpoText,
 } from '../decide/loss.ts';
-import { findWaitingData } from '../decide/recoveryPhase.ts';
+import { findUncopiedSurvivor, findWaitingData } from '../decide/recoveryPhase.ts';
 import { chooseBestCopy, isOlderThanLastStart } from '../decide/recoveryPlan.ts';
 import { fileHint, parseSnapshotUrl } from '../decide/snapshotRules.ts';
 import { avoidPatch } from '../planning/crashingPatch.ts';
@@ -36,7 +36,7 @@ import { checkState } from '../restoring/checkState.ts';
 import { withHalfOfTime } from '../restoring/functionTime.ts';
 import { convertCopyToStoredData, prepareArchivedData, storeRecovered } from '../restoring/recoveredData.ts';
 import type { RecoveryReport } from '../tasks.ts';
-import { dateCopies, getCompleteness, readCopies, readRecordedCopies } from './copies.ts';
+import { dateCopies, getCompleteness, keepCopy, readCopies, readRecordedCopies } from './copies.ts';
 
 /**
  * Chooses the data from which the cluster continues, and stores it for the new instances. Can be repeated until one of
@@ -45,7 +45,7 @@ import { dateCopies, getCompleteness, readCopies, readRecordedCopies } from './c
 export const handler: Handler<'storeRecoveredData'> = async (input) => {
   const { execution, token } = input;
   await renewLease(input);
-  const planned = await readOwnRecord('recovering', token);
+  const planned = await withSurvivor(await readOwnRecord('recovering', token));
   const copies = await (planned.chosenAt === undefined ? dateCopies : readCopies)(planned);
   // The count is recorded first, because the new cluster adds its own writes to the archive.
   const leftOut = planned.leftOut ?? countLeftOutWrites(planned, copies, (await readArchive())?.writes ?? 0);
@@ -89,6 +89,16 @@ export const handler: Handler<'storeRecoveredData'> = async (input) => {
   await writeOwnRecord({ ...record, chosenAt: record.chosenAt ?? new Date().toISOString() });
   return { ...buildReport(stored), ...(await reportCompleteness(stored)) };
 };
+
+/** Adds the stored data of a survivor to the copies. It can have stored that data since the recovery began. */
+async function withSurvivor(record: RecoveringRecord): Promise<RecoveringRecord> {
+  const survivor = findUncopiedSurvivor(await readDormant(), await readCopies(record));
+  if (survivor === null) return record;
+  await keepCopy(survivor, record.dormantToken);
+  const withCopy = { ...record, members: [...new Set([...record.members, survivor.member])] };
+  await writeOwnRecord(withCopy);
+  return withCopy;
+}
 
 async function reportCompleteness(data: StoredData): Promise<Pick<RecoveryReport, 'to' | 'completeness'>> {
   const { completeUntil } = getCompleteness(data);
@@ -287,5 +297,7 @@ function createNoDataError(notLoaded: readonly string[]): Error {
 
 function reuseStartData(data: StoredData): StoredData {
   const { raisesRevisionsTo: _, damagedObject: _object, loss: _loss, unknownSince: _since, end: _end, ...kept } = data;
-  return { ...kept, ...getCompleteness(data) };
+  // An agent of an earlier release can have started with data that was not compared.
+  const { unchecked: _unchecked, ...chosen } = kept;
+  return { ...chosen, ...getCompleteness(data) };
 }

@@ -6,7 +6,7 @@
  * same rules. serving.ts decides whether the members serve.
  */
 import type { ArchiveRecord } from '#model/formats/archive.ts';
-import { type DormantRecord, isDormant } from '#model/record/dormant.ts';
+import { type DormantRecord, findUncheckedData, isDormant, type StoredData } from '#model/record/dormant.ts';
 import type { LockRecord } from '#model/record/record.ts';
 import type { RecoveringRecord, StoredMemberData } from '#model/record/recoveryRecord.ts';
 import { findRecoveryUnderLock, hasChosen, loadAttempts, type RecoveryChoice } from '#model/rules/recovery.ts';
@@ -90,7 +90,10 @@ export interface ResolvedRequest {
   readonly isChosen: boolean;
   /** For an undo, the data of members from which one is restored. */
   readonly from: readonly StoredMemberData[] | null;
-  /** The copies of an unfinished recovery, even if the lock was freed since: an old member may no longer exist. */
+  /**
+   * The copies of an unfinished recovery, even if the lock was freed since: an old member may no longer exist. Also the
+   * stored data of a survivor.
+   */
   readonly copies: readonly StoredMemberData[];
 }
 
@@ -105,13 +108,39 @@ export function resolveRequest(typedRequest: CheckedRecovery, facts: PhaseFacts,
   const confirm = action === 'confirmAgain' ? typedRequest.confirm : cluster;
   const { leases, acceptCorrupt, ignore } = continued ?? {};
   const choices = { ...(leases && { leases }), ...(acceptCorrupt && { acceptCorrupt }), ...(ignore && { ignore }) };
+  // The copies are outdated if the cluster has started from stored data since.
+  const current = findLastStart(recovering, dormant).dormantToken === recovering?.dormantToken ? copies : [];
+  const survivor = findUncopiedSurvivor(dormant, current);
   return {
     request: continued === null ? typedRequest : { ...choices, ...typedRequest, to: continued.to, confirm },
     continued,
     isChosen: action === 'await',
     from: continued?.from ?? (typedRequest.action === 'undo' ? listReplacedData(facts) : null),
-    // The copies are outdated if the cluster has started from stored data since.
-    copies: findLastStart(recovering, dormant).dormantToken === recovering?.dormantToken ? copies : [],
+    copies: survivor === null ? current : [...current, convertStoredDataToCopy(survivor)],
+  };
+}
+
+/** Returns the stored data that waits for a recovery, unless the copies have it. It competes like a member's copy. */
+export function findUncopiedSurvivor(
+  dormant: DormantRecord | null,
+  copies: readonly StoredMemberData[],
+): StoredData | null {
+  const data = findUncheckedData(dormant);
+  return copies.some(({ member }) => member === data?.member) ? null : data;
+}
+
+export function convertStoredDataToCopy(data: StoredData): StoredMemberData {
+  const { member, key, bytes, sha256, etcdVersion, v2Api, end } = data;
+  const log = end === undefined ? null : { lastTerm: end.lastTerm, lastIndex: end.lastIndex };
+  return {
+    member,
+    key,
+    bytes,
+    sha256,
+    etcdVersion,
+    v2Api,
+    log,
+    ...(end?.writes !== undefined && { writes: end.writes }),
   };
 }
 
@@ -160,7 +189,7 @@ const isOfRecovery = ({ data }: DormantRecord): boolean => data.key.includes('/r
  * archive that etcd has rejected does not count: the archive can give the same state from another backup.
  */
 export function findWaitingData(dormant: DormantRecord | null): DormantRecord | null {
-  if (!isDormant(dormant)) return null;
+  if (!isDormant(dormant) || findUncheckedData(dormant) !== null) return null;
   const isRejected = dormant.data.member === 'archive' && (dormant.notLoaded ?? 0) >= loadAttempts;
   return isRejected && isOfRecovery(dormant) ? null : dormant;
 }
@@ -177,7 +206,9 @@ export function findLastStart(
   // The cluster has not started with the data that a recovery has chosen.
   const isWaiting = isDormant(dormant) && isOfRecovery(dormant);
   if (!isWaiting || lastRecovery === null)
-    return { dormantToken, resumedAt, startedWith: resumedAt === undefined ? undefined : data };
+    return resumedAt === undefined
+      ? { dormantToken, resumedAt: findUncheckedData(dormant)?.lastStartAt, startedWith: undefined }
+      : { dormantToken, resumedAt, startedWith: data };
   return {
     dormantToken: lastRecovery.dormantToken,
     resumedAt: lastRecovery.resumedAt,

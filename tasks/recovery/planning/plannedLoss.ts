@@ -80,7 +80,7 @@ export async function planNewestState(
 
 /** @param unknownSince undefined if the cluster never had an archive */
 async function findLostQuorum(
-  { request: { giveUpRegion }, continued }: ResolvedRequest,
+  { request: { giveUpRegion }, continued, copies }: ResolvedRequest,
   { reports, recovering, dormant }: ClusterFacts,
   chosen: LogEnd | ArchivedState | null,
   unknownSince: string | undefined,
@@ -89,7 +89,8 @@ async function findLostQuorum(
   // An earlier recovery of the same members has terminated those that it has stopped.
   const earlier = findLastStart(recovering, dormant).dormantToken === recovering?.dormantToken ? recovering : null;
   const lastIndex = chosen !== null && 'backup' in chosen ? getLastArchivedIndex(chosen) : (chosen?.lastIndex ?? 0);
-  const survivors = { reports, stopped: earlier?.members ?? [], giveUpRegion, lastIndex };
+  const stopped = [...(earlier?.members ?? []), ...copies.map(({ member }) => member)];
+  const survivors = { reports, stopped, giveUpRegion, lastIndex };
   const found = await readUnrecordedQuorum({ ...survivors, recordedUntilMs: Date.parse(unknownSince) });
   return found ?? continued?.unrecordedQuorum;
 }
@@ -105,8 +106,9 @@ function withUnknownLogs(loss: Loss, members: readonly string[], hasGap: boolean
 }
 
 /** Also returns those that are no longer in the bucket. */
-async function readAllCopies({ copies }: ResolvedRequest, { recovering }: ClusterFacts) {
-  return copies.length > 0 && recovering !== null ? readRecordedCopies(recovering) : [];
+async function readAllCopies({ copies }: ResolvedRequest, { recovering, copies: ofLastRecovery }: ClusterFacts) {
+  const isUnfinished = recovering !== null && copies.some((copy) => ofLastRecovery.includes(copy));
+  return isUnfinished ? readRecordedCopies(recovering) : copies;
 }
 
 /** Returns whether a recovery of the newest state has a member's data that it can prefer to a doubtful archive. */

@@ -89,7 +89,7 @@ test('two of three members are lost: the cluster continues with all writes of th
   for (const { address } of members) expect(await read(address, etcd, 'new')).toBe('yes');
 });
 
-test('a last member that its group terminates leaves its data, and the cluster continues with higher revisions', async () => {
+test('a last member that its group terminates leaves its data, with which a recovery continues at higher revisions', async () => {
   await writeAll(cluster, 'left', 20);
   const [member] = (await cluster.members()) as [Member];
   const revisionAt = ({ address }: Pick<Member, 'address'>) =>
@@ -102,6 +102,7 @@ test('a last member that its group terminates leaves its data, and the cluster c
   await loseQuorum(cluster, member);
   await terminate(cluster, member.instanceId);
   await gone(cluster, member.instanceId, 300_000);
+  expect(await recovered(cluster)).toMatchObject({ source: member.instanceId });
   expect(await countAt(cluster, 'left')).toEqual([20, 20, 20]);
   const [first] = (await cluster.members()) as [Member];
   expect(await revisionAt(first)).toBeGreaterThan(before + mostLostWrites);

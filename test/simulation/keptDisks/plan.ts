@@ -29,6 +29,8 @@ export interface Plan {
   readonly bootstrapFailsAt?: string | undefined;
 }
 
+export type LostPeers = Plan & { readonly waitsHours: number };
+
 /** The states of ClusterBootstrap after which the members start, whatever becomes of the execution. */
 const statesWithMembers = ['Wait until the member is healthy', 'Confirm the membership', 'Mark the cluster created'];
 

@@ -2,10 +2,15 @@ import { join } from 'node:path';
 import { prepareTestCluster } from '../../cluster/support/cluster.ts';
 import { playOnNewMachine } from '../playOnNewMachine.ts';
 import { simulatedReleases } from '../simulatedMachine.ts';
-import { buildCluster, buildReturningCluster, type Plan } from './plan.ts';
+import { buildCluster, buildReturningCluster, type LostPeers, type Plan } from './plan.ts';
 
 export async function runPlan(plan: Plan): Promise<void> {
   simulatedReleases();
   if (plan.sequel === 'delete') await prepareTestCluster(buildReturningCluster(plan));
   await playOnNewMachine(join(import.meta.dirname, 'play.ts'), 'playKeptDisks', plan, buildCluster(plan));
+}
+
+export async function runLostPeers(plan: LostPeers): Promise<void> {
+  simulatedReleases();
+  await playOnNewMachine(join(import.meta.dirname, 'play.ts'), 'playLostPeers', plan, buildCluster(plan));
 }

@@ -1,7 +1,7 @@
 /** Sequences in which a disk has the only copy of a write. The hooks have the timeout of the product. */
 import { test } from '@jest/globals';
 import type { Plan, Strike } from './plan.ts';
-import { runPlan } from './runPlan.ts';
+import { runLostPeers, runPlan } from './runPlan.ts';
 
 const strike = (what: Strike['what'], victims: readonly number[], afterSeconds = 0) => ({
   afterSeconds,
@@ -33,3 +33,9 @@ test.each<[string, Partial<Plan>]>([
   ['the cluster is switched off after a failed bootstrap', { ...failedBootstrap, sequel: 'switchOff' }],
   ['the stack is deleted after a failed bootstrap', { ...failedBootstrap, sequel: 'delete' }],
 ])('no write is lost if %s', (_, plan) => runPlan({ ...calm, ...plan }), 900_000);
+
+test.each([0, 1.5])(
+  'a survivor starts no cluster, and a recovery after %d hours needs a confirmation',
+  (waitsHours) => runLostPeers({ ...calm, hookSeconds: 150, waitsHours }),
+  900_000,
+);

@@ -1,6 +1,6 @@
 /** A recovery claims only the writes that its data has, and stops for the evidence that lost voters took further ones. */
 
-import { beforeEach, expect, test } from '@jest/globals';
+import { beforeEach, describe, expect, test } from '@jest/globals';
 import { handler } from '../../../tasks/recovery/index.ts';
 import { readUnrecordedQuorum } from '../../../tasks/recovery/planning/lostVoters.ts';
 import type { RecoveryPlan, RecoveryReport } from '../../../tasks/recovery/tasks.ts';
@@ -122,6 +122,44 @@ test('forgotten voters need no confirmation if the cluster has started from stor
   await record({ dormant: { token: 3, data, claim: { instanceId: successor }, resumedAt: at(-30) } });
   terminate(successor, 24);
   expect(await plan()).not.toHaveProperty('loss');
+});
+
+describe('the stored data of a survivor', () => {
+  async function storeSurvivor(lastIndex: number, more: object = {}): Promise<void> {
+    const { log, ...copy } = copyOf(one, lastIndex);
+    await storeCopies([copyOf(one, lastIndex)]);
+    await record({ dormant: { token: 7, data: { ...copy, end: log, unchecked: [two, three], ...more } } });
+  }
+
+  async function recover(request = {}): Promise<RecoveryReport> {
+    const planned = await plan(request);
+    await record({ lock });
+    await run('beginRecovery', { ...held, plan: planned });
+    return store();
+  }
+
+  test.each([
+    [35, one],
+    [25, 'archive'],
+  ])('up to entry %i is compared with the archive, and needs no confirmation without evidence', async (end, source) => {
+    await storeSurvivor(end);
+    for (const name of [two, three]) terminate(name, 24);
+    expect(await recover()).toMatchObject({ source, to: expect.any(String), stored: [{ member: one }] });
+    expect((await item('dormant'))?.data).not.toHaveProperty('unchecked');
+  });
+
+  test('needs a confirmation if the lost voters have outlived the archive', async () => {
+    await storeSurvivor(35);
+    for (const name of [two, three]) terminate(name, 71);
+    await expect(plan()).rejects.toMatchObject(fault('PreflightFailed', 'were a quorum'));
+    expect(await recover({ confirm: 'etcd' })).toMatchObject({ source: one, loss: expect.stringContaining('quorum') });
+  });
+
+  test('is newer than an archive from before the last start, whose log is longer', async () => {
+    await storeSurvivor(5, { lastStartAt: at(100) });
+    for (const name of [two, three]) terminate(name, 104);
+    expect(await recover()).toMatchObject({ source: one });
+  });
 });
 
 async function stop(...copies: ReturnType<typeof copyOf>[]): Promise<void> {

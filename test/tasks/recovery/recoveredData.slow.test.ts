@@ -250,6 +250,13 @@ test.each<[string, Record<string, object>, string, boolean]>([
   expect(await clone({})).toEqual({ etcdVersion, isRestored });
 });
 
+test('a deleted cluster returns with data that lost voters have not compared, and reports the loss', async () => {
+  const dormant = { token: 1, data: { ...storedData(), unchecked: [two] } };
+  await record({ ...deleted, deletion: { dormantToken: 1 }, dormant });
+  expect(await clone({})).toMatchObject({ isRestored: true });
+  expect(await dormantData()).toEqual({ ...storedData(), loss: { writes: 0, text: expect.stringContaining(two) } });
+});
+
 test("a clone gets the state of its time, the log's release, and revisions above those of its source", async () => {
   await backup(10, 1, { ...into, revision: 3e12 + 1, v2Api: true });
   await part(11, 20, 10, { ...into, etcdVersion: '3.6.99' });

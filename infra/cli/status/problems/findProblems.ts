@@ -8,6 +8,7 @@ import { listHealthReasons } from '#model/reports/reasons.ts';
 import type { Assessment } from '#model/rules/assessment.ts';
 import { isBootstrapFinished } from '#model/rules/bootstrap.ts';
 import type { Description } from '../../../../agent/protocol.ts';
+import { listWaysFromUncheckedData } from '../../../../tasks/advice/decide/waysToQuorum.ts';
 import { assessCluster, waitsToJoin } from '../../../../tasks/cluster/decide/clusterPicture.ts';
 import { describeLost } from '../../../../tasks/cluster/decide/fullStrength.ts';
 import { type InstanceFacts, isUnread, type StatusFacts } from '../facts.ts';
@@ -95,8 +96,13 @@ function symptomsOf(facts: StatusFacts, assessment: Assessment): readonly Sympto
 }
 
 /** Returns the problem of a cluster without members. */
-function ofDormant({ group }: StatusFacts, { data, claim }: DormantRecord): Problem {
+function ofDormant(facts: StatusFacts, { data, claim }: DormantRecord): Problem {
+  const { group } = facts;
   const stored = `its data was stored at ${data.storedAt} in ${data.key}`;
+  if (listWaysFromUncheckedData(facts).length > 0) {
+    const text = `the cluster has no members: ${stored}, but may lack writes of the lost members ${data.unchecked?.join(', ')}. Only a recovery starts it again`;
+    return { text, heading: 'all-members-lost' };
+  }
   const next =
     claim !== undefined
       ? `${claim.instanceId} is starting it again`

@@ -6,6 +6,7 @@ import {
   buildWaitForQuorum,
   isWithoutOwnQuorum,
   listWaysFromSwitchOff,
+  listWaysFromUncheckedData,
   listWaysToRecovery,
 } from '../../../../tasks/advice/decide/waysToQuorum.ts';
 import { buildWaitForRegions, listWaysOfSilence } from '../../../../tasks/advice/decide/waysWithoutRegion.ts';
@@ -39,8 +40,9 @@ function listWaysWithFreeLock(facts: StatusFacts): readonly WayOut[] {
   if (isUnread(facts, 'DynamoDB')) return [buildWait('wait for DynamoDB, and check again')];
   if (silent.some(({ isRefused }) => isRefused)) return [buildWait('check again once each group can be read')];
   if (silent.length > 0) return [buildWaitForRegions(silent.map(({ region }) => region))];
+  if (isDormant(facts.dormant)) return listWaysFromUncheckedData(facts);
   // The problems of such a cluster say how it starts, or why it must not.
-  if (facts.bootstrap?.createdAt === undefined || isDormant(facts.dormant) || isWithoutOwnQuorum(facts)) return [];
+  if (facts.bootstrap?.createdAt === undefined || isWithoutOwnQuorum(facts)) return [];
   const toRecovery = listWaysToRecovery(facts);
   return toRecovery.length > 0 ? toRecovery : [buildWaitForQuorum(facts)];
 }

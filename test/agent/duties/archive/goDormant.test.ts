@@ -11,7 +11,6 @@ import { describeShortfalls } from '#model/rules/restoredCluster.ts';
 import { recordKinds } from '#storage/wal/records.ts';
 import { createDormancy } from '../../../../agent/duties/archive/goDormant.ts';
 import type { AgentContext } from '../../../../agent/duties/runtime/context.ts';
-import { markersOnRoot } from '../../../../agent/host/markers.ts';
 import { newFolder } from '../../../folders.ts';
 import type { Partly } from '../../../partly.ts';
 import { message } from '../../../protobuf.ts';
@@ -63,7 +62,7 @@ function member({ record, damaged, ...more }: Partly<AgentContext> & { readonly 
     }),
     flush,
   );
-  return { ...dormancy, done, call, replaceDormant, flush, file, folder };
+  return { ...dormancy, done, call, replaceDormant, flush, file };
 }
 
 test.each([
@@ -224,37 +223,22 @@ test.each([
 });
 
 test.each([
-  [7, []],
-  [8, [expect.stringMatching(/the archive was late .* are lost/)]],
-  [null, [expect.stringMatching(/cannot be read.* may be lost/)]],
-])(
-  'a lost member has noted the overdue write %s (null: unreadable), and the next start reports what the log lacks',
-  async (index, reported) => {
-    const archive = {
-      id: '19700101T000000Z-i-2',
-      clusterId: 'c1',
-      last: { term: 4, index: 5 },
-      writes: 0,
-      at: storedAt,
-    };
-    const note =
-      index === null ? new Error('throttled') : { overdueWrite: { clusterId: 'c1', term: 4, index, atMs: 60_000 } };
-    let stored: readonly string[] | undefined;
-    const { store, folder } = member({
-      record: {
-        readArchive: async () => archive,
-        readPresence: async (name) => (name === 'i-2' ? inOrder<object>(note)() : null),
-        async replaceDormant(_before, after) {
-          stored = describeShortfalls(after);
-          return true;
-        },
-      },
-    });
-    markersOnRoot(folder).voters.write(['i-1', 'i-2', 'i-3']);
-    await store(isLast, false);
-    expect(stored).toEqual(reported);
-  },
-);
+  ['is behind the archive', { readArchive: inOrder(archive(4, 9)) }],
+  ['differs', { readData: findingOf('i-1') }],
+])('a member whose data %s still compares its shorter log', async (_, record) => {
+  const before = { data: { member: 'i-2', key, end: { lastTerm: 4, lastIndex: 9 }, unchecked: ['i-1'] } };
+  const readBackup = inOrder({ last: { archive: 'a' } });
+  const { store, replaceDormant } = member({ record: { ...record, readBackup, readDormant: inOrder(before) } });
+  expect(await store(isLast, false)).toBe('stored');
+  expect(replaceDormant.mock.calls).toMatchObject([[before, { data: { member: 'i-2', unchecked: [] } }]]);
+});
+
+test('a member whose data differs, and whose log reaches further, leaves the choice to a recovery', async () => {
+  const before = { data: { member: 'i-2', key, end: { lastTerm: 4, lastIndex: 6 }, unchecked: ['i-1'] } };
+  const { store, replaceDormant } = member({ record: { readData: findingOf('i-1'), readDormant: inOrder(before) } });
+  expect(await store(isLast, false)).toBe('stored');
+  expect(replaceDormant).not.toHaveBeenCalled();
+});
 
 test('the last writes are archived only with a quorum, and their failure does not prevent the record', async () => {
   const [withQuorum, withoutQuorum] = [member(), member()];

@@ -110,6 +110,12 @@ test.each([true, undefined])('the stored data becomes that of the only member, w
   expect([readdirSync(layout.dataDir), existsSync(join(layout.dataVolume, 'restore'))]).toEqual([['member'], false]);
 });
 
+test('no instance claims data that a terminated voter has not compared', async () => {
+  const { step, record } = instance({ data: { unchecked: ['i-lost'] }, dormant: { claim: undefined } });
+  expect(await step()).toEqual({ spec: null, reason: expect.stringContaining('i-lost') });
+  expect(record.replaceDormant).not.toHaveBeenCalled();
+});
+
 test('data in which auth cannot be turned on does not become that of a member', async () => {
   const { stepWithTls, record, disk } = instance();
   Object.assign(record, {

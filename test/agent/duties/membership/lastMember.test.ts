@@ -1,6 +1,6 @@
 /** An instance that may have the only copy of the data stays until another member or the bucket has it. */
 import { describe, expect, jest, test } from '@jest/globals';
-import { holdInstance, leaveToBetterMember, storeData } from '../../../../agent/duties/membership/lastMember.ts';
+import { holdInstance, storeData } from '../../../../agent/duties/membership/lastMember.ts';
 import type { LeavingContext } from '../../../../agent/duties/runtime/context.ts';
 import type { Partly } from '../../../partly.ts';
 import { contextWith } from '../context.ts';
@@ -49,16 +49,6 @@ describe('a member without a quorum', () => {
   ])('%s', async (_, gone, action) => {
     const others = inOrder({ others: [{ name: 'i-1', gone }], silentRegions: [] });
     expect((await storeSurvivor(parts({ others }))).action).toBe(action);
-  });
-
-  test('stays if its copy cannot be uploaded, and lets etcd run for a while before the next attempt', async () => {
-    const context = parts({ storeCopy: inOrder(new Error('access denied'), 'copies/i-2') });
-    await expect(leaveToBetterMember(context, 'i-1 stores')).rejects.toThrow('access denied');
-    expect(context.clock.sleep).toHaveBeenCalledTimes(1);
-    expect(await leaveToBetterMember(context, 'i-1 stores')).toEqual({
-      action: 'go',
-      reason: expect.stringMatching(/copies\/i-2$/),
-    });
   });
 });
 

@@ -282,27 +282,27 @@ describe('an instance that is terminated while its quorum is lost', () => {
       }),
     });
 
-    test('leaves a copy if the log of another one reaches further', async () => {
-      expect(await leave(both(8))).toEqual(['look', 'copy', 'stop etcd', 'let go']);
+    test('waits if the log of another one reaches further', async () => {
+      expect(await waiting(both(8))).not.toContain('store');
     });
 
     test('waits for a foreign voter that it knew before its etcd failed', async () => {
       const knownTo = (names: readonly string[]) => names.filter((name) => name !== 'i-1');
       const down = {
-        ...both(8),
+        ...both(6),
         ...observed(null),
         notes: { voters: () => ['i-1', 'i-2', 'old-1'] },
         record: { ...record, readLog: async () => end(7), isLeaving: async (name: string) => name === 'i-2' },
         others: async (names: readonly string[]) => ({
-          others: knownTo([...new Set([...names, 'i-2'])]).map((name) => ({ ...member(name, false), log: end(8) })),
+          others: knownTo([...new Set([...names, 'i-2'])]).map((name) => ({ ...member(name, false), log: end(6) })),
           silentRegions: [],
         }),
       };
-      expect(await waiting(down)).not.toContain('copy');
+      expect(await waiting(down)).not.toContain('store');
     });
 
-    test.each([7, 6])('waits until it is the last one if its own log reaches as far (%i)', async (theirs) => {
-      expect(await waiting(both(theirs))).not.toContain('copy');
+    test.each([7, 6])('stores its data first if its own log reaches as far (%i)', async (theirs) => {
+      expect(await leave(both(theirs))).toEqual(['look', 'store', 'stop etcd', 'let go']);
     });
   });
 

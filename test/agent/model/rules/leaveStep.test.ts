@@ -81,6 +81,7 @@ describe('without a quorum, a member whose log ends at 7', () => {
     isLeaving: true,
     ...more,
   });
+  const shorter = (more = {}) => other('i-1', { log: log(6), ...more });
   const rest = (others: readonly object[], more = {}) => ({
     rest: { others, silentRegions: [], ownLog: log(7), ...more },
   });
@@ -98,14 +99,14 @@ describe('without a quorum, a member whose log ends at 7', () => {
   const unknown = { rest: { unknown: 'throttled' } };
 
   test.each<[string, object, string]>([
-    ['leaves the data to a member with a longer log', {}, 'copy'],
-    ['leaves it to one with an equal log and a lower name', rest([other('i-1', { log: log(7) })]), 'copy'],
-    ['waits if it answers reads again', { answersReads: true }, 'wait'],
-    ['waits if it has not recorded its log', rest([other('i-1')], { ownLog: null }), 'wait'],
-    ['waits if another member is not leaving', rest([other('i-1', { isLeaving: false })]), 'wait'],
-    ['waits if a region does not answer', rest([other('i-1')], { silentRegions: ['far'] }), 'wait'],
-    ['waits if the log of a third member is unknown', rest([other('i-1'), other('i-3', { log: null })]), 'wait'],
-    ['waits if the member with the lower name has a shorter log', rest([other('i-1', { log: log(6) })]), 'wait'],
+    ['waits for a member with a longer log', {}, 'wait'],
+    ['waits for one with an equal log and a lower name', rest([other('i-1', { log: log(7) })]), 'wait'],
+    ['waits if it answers reads again', { ...rest([shorter()]), answersReads: true }, 'wait'],
+    ['waits if it has not recorded its log', rest([shorter()], { ownLog: null }), 'wait'],
+    ['waits if another member is not leaving', rest([shorter({ isLeaving: false })]), 'wait'],
+    ['waits if a region does not answer', rest([shorter()], { silentRegions: ['far'] }), 'wait'],
+    ['waits if the log of a third member is unknown', rest([shorter(), other('i-3', { log: null })]), 'wait'],
+    ['stores its data first if the other log is shorter', rest([shorter()]), 'store'],
     ['waits if the other instances are unknown', unknown, 'wait'],
     ['stores its data if all others are gone', allGone, 'store'],
     ['stores it if it was alone, and its etcd fails', { ...allGone, listed: ['i-2'], fails: true }, 'store'],
@@ -125,5 +126,19 @@ describe('without a quorum, a member whose log ends at 7', () => {
     ],
   ])('%s', (_, more, action) => {
     expect(stepOf({ ...cluster, ...more }).action).toBe(action);
+  });
+
+  const stopped = other('i-1', { isLeaving: false, isStranded: true });
+  test.each<[string, object, readonly string[] | undefined]>([
+    ['the others are terminated', allGone, ['i-1', 'i-3']],
+    ['the others are terminated at capacity 0', { ...allGone, isLastUnwanted: true }, ['i-1', 'i-3']],
+    ['the second of two voters is terminated', { isLastUnwanted: true, voters: ['i-1', 'i-2'] }, ['i-1']],
+    ['one other is stopped at capacity 0', { ...rest([stopped]), isUnwanted: true }, ['i-1', 'i-3']],
+    ['one other leaves too', rest([shorter()]), ['i-1', 'i-3']],
+    ['it is the only voter', { ...allGone, listed: ['i-2'], fails: true }, undefined],
+    ['only a learner is lost', { isLastUnwanted: true, voters: ['i-2'] }, undefined],
+  ])('names the voters that can have later writes if %s', (_, more, unchecked) => {
+    const step = stepOf({ ...cluster, ...more });
+    expect([step.action, 'unchecked' in step ? step.unchecked : undefined]).toEqual(['store', unchecked]);
   });
 });
