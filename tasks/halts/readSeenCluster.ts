@@ -10,7 +10,7 @@ import { readActiveRegions, readDormant, readSettings } from '../aws/record.ts';
 import { noteRegionOf } from '../aws/runCommand.ts';
 import { unlessSilent } from '../aws/silentRegion.ts';
 import type { SeenCluster, SeenInstance, SilentPlace } from '../cluster/decide/clusterPicture.ts';
-import { isHeld, stayingIds } from '../cluster/decide/groupInstances.ts';
+import { isLeaving, stayingIds } from '../cluster/decide/groupInstances.ts';
 import type { MemberReport } from '../cluster/decide/memberReports.ts';
 import { findSilentService } from '../cluster/decide/silentVoters.ts';
 import { describeMembers } from '../cluster/queryAgents.ts';
@@ -69,7 +69,7 @@ async function readRegion(region: string, execution: string): Promise<RegionAnsw
   };
   const [group, inEc2] = await Promise.all([
     unlessSilent(readGroup(region)).then((found) => {
-      found?.instances.filter((one) => isHeld(one) || stayingIds([found]).includes(one.instanceId)).forEach(query);
+      found?.instances.filter((one) => isLeaving(one) || stayingIds([found]).includes(one.instanceId)).forEach(query);
       return found;
     }),
     unlessSilent(listClusterInstancesIn(region)).then((found) => {

@@ -23,10 +23,15 @@ export function isHeld(instance: Pick<GroupInstance, 'lifecycleState'>): boolean
   return instance.lifecycleState === 'Terminating:Wait' || isKept(instance);
 }
 
-/** Returns the ids of the instances that are held. Their members vote until the quorum can spare them. */
+/** Returns whether an instance is held, or its hook is still to begin. A load balancer drains it before that. */
+export function isLeaving(instance: Pick<GroupInstance, 'lifecycleState'>): boolean {
+  return instance.lifecycleState === 'Terminating' || isHeld(instance);
+}
+
+/** Returns the ids of the instances that leave. Their members vote until the quorum can spare them. */
 export function listLeavingIds(groups: readonly Pick<GroupState, 'instances'>[]): readonly string[] {
   const all = groups.flatMap(({ instances }) => instances);
-  return all.filter(isHeld).map(({ instanceId }) => instanceId);
+  return all.filter(isLeaving).map(({ instanceId }) => instanceId);
 }
 
 /**

@@ -2,7 +2,7 @@
 
 import { assess } from '#model/rules/assessment.ts';
 import type { SeenInstance, SilentPlace } from './clusterPicture.ts';
-import { isHeld } from './groupInstances.ts';
+import { isLeaving } from './groupInstances.ts';
 
 export type MemberList = readonly { readonly name: string; readonly isLearner?: boolean }[];
 
@@ -32,7 +32,7 @@ export function findSilentService(
 ): NonNullable<SilentPlace['service']> | null {
   const mayRun = instances.filter(
     ({ state = 'running', lifecycleState = '' }) =>
-      state === 'running' && (!lifecycleState.startsWith('Terminat') || isHeld({ lifecycleState })),
+      state === 'running' && (!lifecycleState.startsWith('Terminat') || isLeaving({ lifecycleState })),
   );
   if (mayRun.length === 0 || mayRun.some(({ agent }) => agent !== null)) return null;
   if (hasSilentEc2) return 'EC2';

@@ -13,7 +13,7 @@ import {
   listCurrentMembers,
   waitsToJoin,
 } from '../../../../tasks/cluster/decide/clusterPicture.ts';
-import { isHeld } from '../../../../tasks/cluster/decide/groupInstances.ts';
+import { isLeaving } from '../../../../tasks/cluster/decide/groupInstances.ts';
 import { parseTransitionTime } from '../../../../tasks/cluster/decide/transitionTime.ts';
 import type { GroupFacts, InstanceFacts, StatusFacts, Warning } from '../facts.ts';
 
@@ -35,7 +35,7 @@ export function isOutsideGroup({ lifecycleState }: Pick<InstanceFacts, 'lifecycl
 const isTerminating = ({ lifecycleState }: InstanceFacts): boolean => lifecycleState.startsWith('Terminat');
 const isShuttingDown = ({ state }: InstanceFacts): boolean => state === 'shutting-down';
 const isSilentInHook = (instance: InstanceFacts): boolean =>
-  instance.agent === null && isHeld(instance) && instance.state === 'running';
+  instance.agent === null && isLeaving(instance) && instance.state === 'running';
 
 /** Without a quorum, every instance that does not answer may have a member. */
 function selectMembers(instances: Instances): Instances {
