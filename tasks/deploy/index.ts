@@ -2,6 +2,7 @@
 
 import { handler as AuthorityKeys } from './chooseAuthorityKeys.ts';
 import { handler as RegionPeering } from './connectRegions.ts';
+import { handler as CopyOwner } from './guardCopy.ts';
 import { handler as MemberImage } from './keepImage.ts';
 import { handler as Preflight } from './preflight.ts';
 import { handler as AgentRelease } from './publishAgent.ts';
@@ -26,6 +27,7 @@ const resources: Readonly<Record<CustomResourceType, (event: CustomResourceEvent
   RunningOperations,
   RegionPeering,
   RegionVpc,
+  CopyOwner,
 };
 
 export function handler(event: CustomResourceEvent | ReleaseEvent): Promise<void> {

@@ -17,7 +17,8 @@ export type CustomResourceType =
   | 'FirstBootstrap'
   | 'RunningOperations'
   | 'RegionPeering'
-  | 'RegionVpc';
+  | 'RegionVpc'
+  | 'CopyOwner';
 
 export interface CustomResourceEvent {
   readonly RequestType: 'Create' | 'Update' | 'Delete';

@@ -1,7 +1,6 @@
 /** Creates the stacks of one cluster. */
 
-import { CfnOutput, type Environment, Stack, type StackProps, type Stage } from 'aws-cdk-lib';
-import type { Construct } from 'constructs';
+import type { Environment, Stack, Stage } from 'aws-cdk-lib';
 import { Fault } from '#model/reports/faults.ts';
 import { listPairs } from '../../../tasks/cluster/decide/regionStacks.ts';
 import { stackNames } from '../names.ts';
@@ -10,12 +9,11 @@ import { findCopyAtHome, findOtherRegions } from '../settings/contradictions.ts'
 import { findWatchProblems, watchRegion } from '../settings/disasterSettings.ts';
 import type { Regions } from '../settings/regions.ts';
 import { formatProblem, refuseAll } from '../settings/settingFields.ts';
-import type { Settings } from '../settings/settings.ts';
 import { noteUnreachableRegions } from './clientNotes.ts';
 import { ClusterStack, type ClusterStackProps } from './clusterStack.ts';
+import { CopyStack } from './copyStack.ts';
 import { FarRegionStack } from './farRegionStack.ts';
 import { PeeringStack } from './peeringStack.ts';
-import { createArchiveCopy } from './storage.ts';
 import { WatchStack } from './watchStack.ts';
 
 type Props = ClusterStackProps & { readonly env: Environment };
@@ -28,10 +26,17 @@ export function createStacks(stage: Stage, props: Props): Stacks {
   return [...stacks, ...createCopyStack(stage, props, stacks), ...createWatchStack(stage, props, stacks)];
 }
 
-function createCopyStack(stage: Stage, { settings, env }: Props, [home]: Stacks): readonly Stack[] {
-  const { cluster, copyRegion: region } = settings;
+function createCopyStack(stage: Stage, { settings, bundles, env }: Props, [home]: Stacks): readonly Stack[] {
+  const { cluster, copyRegion: region, regions } = settings;
   if (region === undefined) return [];
-  const copy = new CopyStack(stage, stackNames.copy(cluster), settings, { env: { ...env, region } });
+  // The CDK deploys a stack without a region to that of its command.
+  const homeRegion = regions?.[0].region ?? env.region ?? environmentOf(false).region;
+  const copy = new CopyStack(stage, stackNames.copy(cluster), {
+    settings,
+    bundles,
+    homeRegion,
+    env: { ...env, region },
+  });
   // S3 accepts the rules for the copy only if its bucket exists.
   deployAfter(home, copy);
   return [copy];
@@ -111,16 +116,4 @@ export function environmentOf(looksUp: boolean): Environment {
     );
   }
   return { ...(account !== undefined && { account }), ...(region !== undefined && { region }) };
-}
-
-/**
- * The stack with the copy of the archive in another region, from which a cluster can be created if the home region is
- * lost.
- */
-class CopyStack extends Stack {
-  constructor(scope: Construct, id: string, settings: Settings, props: StackProps) {
-    super(scope, id, { ...props, stackName: id, description: `etcd cluster ${settings.cluster}: copy of the archive` });
-    const { bucketName } = createArchiveCopy(this, settings);
-    new CfnOutput(this, 'ArchiveCopy', { value: bucketName, description: 'S3 bucket for the setting restoreFrom' });
-  }
 }

@@ -27,18 +27,24 @@ export async function expectSuccess(running: Promise<Finished>): Promise<void> {
   expect(code === 0 ? 'succeeded' : text).toBe('succeeded');
 }
 
-/** Returns the output of the clone's bootstrap, or the cause of its failure. */
-export async function bootstrapClone({ localAws }: TestCluster, region: string, ofClone: object): Promise<string> {
+/** Returns the assembly of a cluster with another home region. */
+export async function synthesizeIn({ localAws }: TestCluster, region: string, given: object): Promise<string> {
   const { account } = localAws.context;
   const assembly = newFolder();
-  const all = { cluster: 'etcd', ...common, ...ofClone };
-  const settings = JSON.stringify(all);
+  const settings = JSON.stringify(given);
   const env = { ...process.env, CDK_DEFAULT_ACCOUNT: account, CDK_DEFAULT_REGION: region, CDK_VALIDATION: 'false' };
   await expectSuccess(
     startCommand(process.execPath, ['infra/synthesize.ts', '--outdir', assembly, '--settings', settings], { env })
       .ended,
   );
-  await localAws.deploy(assembly);
+  return assembly;
+}
+
+/** Returns the output of the clone's bootstrap, or the cause of its failure. */
+export async function bootstrapClone(source: TestCluster, region: string, ofClone: object): Promise<string> {
+  const { localAws } = source;
+  const all = { cluster: 'etcd', ...common, ...ofClone };
+  await localAws.deploy(await synthesizeIn(source, region, all));
   const states = new SFNClient(sdkOptions(localAws, region));
   onTestFinished(() => states.destroy());
   const executionArn = localAws.stackOutputs[`etcd-${all.cluster}`]?.FirstExecutionArn;

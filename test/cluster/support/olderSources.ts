@@ -9,6 +9,9 @@ import { findPredecessor } from '../earlierReleases/predecessor.ts';
 
 const project = join(import.meta.dirname, '../../..');
 
+/** The last commit of 2.0. */
+export const lastOfTwoZero = 'b57624a6';
+
 /** The last commit of 1.4. */
 export const lastOfOneFour = 'c501f023';
 
@@ -70,9 +73,9 @@ export function assemblyOf(commit: string, settings: object): string {
 }
 
 /** Synthesizes the sources in a folder. Returns the folder of the assembly. */
-export function synthesizeSources(folder: string, settings: object): string {
+export function synthesizeSources(folder: string, settings: object, region: string = homeRegion): string {
   const given = JSON.stringify({ recordTtlSeconds: 1, ...settings });
-  const env = { ...process.env, CDK_DEFAULT_ACCOUNT: account, CDK_DEFAULT_REGION: homeRegion };
+  const env = { ...process.env, CDK_DEFAULT_ACCOUNT: account, CDK_DEFAULT_REGION: region };
   execFileSync(process.execPath, ['infra/synthesize.ts', '--settings', given], { cwd: folder, env });
   return join(folder, 'cdk.out');
 }
