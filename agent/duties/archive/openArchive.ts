@@ -83,7 +83,7 @@ export function createArchiveOpening(
 
   return async (progress, missingIndex) => {
     const [recorded, bootstrap] = await Promise.all([record.readArchive(), record.readBootstrap()]);
-    // Nothing may stay of a cluster that is never created. A client's write creates it (boot/firstWrite.ts).
+    // Nothing may stay of a cluster that is never created. A client's write creates it (firstWrite.ts).
     if (bootstrap !== null && bootstrap.createdAt === undefined) return null;
     const clusterToken = bootstrap?.clusterToken ?? identity.cluster;
     const { clusterId, commit: index, term, atMs } = progress;

@@ -6,13 +6,13 @@ import { type BootDecision, decideBoot, describeLostDisk } from '#model/rules/bo
 import { describeError, logIfProgrammingError } from '../../host/errors.ts';
 import { buildEtcdCommand, type EtcdCommand } from '../../host/etcdProcess.ts';
 import { logChanges } from '../../host/log.ts';
+import { markCreatedIfStored } from '../archive/firstWrite.ts';
 import { createResumption, type Resumption } from '../archive/resume.ts';
 import { createAdoptionWait } from '../membership/adoption.ts';
 import { join } from '../membership/join.ts';
 import type { AgentContext } from '../runtime/context.ts';
 import type { Disk } from '../runtime/disk.ts';
 import { readDiskState } from '../runtime/diskState.ts';
-import { markCreatedIfStored } from './firstWrite.ts';
 
 const firstPollMs = 200;
 const longestPollMs = 2_000;

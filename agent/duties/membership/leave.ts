@@ -9,7 +9,7 @@ import type { Need } from '#model/rules/regionReads.ts';
 import { describeError, fallBackTo } from '../../host/errors.ts';
 import { logChanges } from '../../host/log.ts';
 import { getGroupName, terminationHook } from '../../protocol.ts';
-import { confirmNeverCreated } from '../boot/firstWrite.ts';
+import { confirmNeverCreated } from '../archive/firstWrite.ts';
 import { noteLeavingEveryMs } from '../comparison/compareData.ts';
 import type { Draining } from '../dns/drain.ts';
 import { handOver } from '../leadership/handOver.ts';

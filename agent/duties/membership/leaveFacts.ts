@@ -11,7 +11,7 @@ import type {
 } from '#model/rules/leaveStep.ts';
 import { countMembersIn, sumWanted, sumWantedOrCurrent } from '#model/rules/regions.ts';
 import { describeError } from '../../host/errors.ts';
-import { confirmNeverCreated } from '../boot/firstWrite.ts';
+import { confirmNeverCreated } from '../archive/firstWrite.ts';
 import type { AgentContext, LeavingContext } from '../runtime/context.ts';
 import { mayHoldMember } from '../runtime/disk.ts';
 import { whyStoppedByRecovery } from '../runtime/diskState.ts';

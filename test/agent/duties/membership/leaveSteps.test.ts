@@ -81,6 +81,7 @@ async function leaving(views: readonly object[], { drain, ...more }: Given = {},
       ...more.instances,
     },
     record: {
+      readBootstrap: inOrder({ createdAt: 'then' }),
       readDormant: inOrder(null),
       readLog: inOrder(null),
       isLeaving: inOrder(true),
@@ -238,7 +239,7 @@ test.each<[string, object, Given, readonly string[]]>([
   [
     'that is the last one of a deleted stack backs up, and stores the writes since',
     viewOf(three.slice(0, 1), unwanted),
-    { isDeleted: inOrder(true), record: { readBootstrap: inOrder({ createdAt: 'then' }) } },
+    { isDeleted: inOrder(true) },
     ['back up', 'store'],
   ],
 ])('an instance %s', async (_, view, more, calls) => {
