@@ -11,16 +11,19 @@ import { listPossibleVoters, listVotersBeforeStart } from '../decide/recordedMem
 import { findUnrecordedQuorum, type LostVoter, type LostVoterFacts } from '../decide/unrecordedQuorum.ts';
 
 interface Survivors extends Pick<LostVoterFacts, 'recordedUntilMs' | 'lastIndex'> {
+  /** Whether the plan needs a confirmation already, as it does if `readLoss` could not query the table either. */
+  readonly hasLoss: boolean;
   readonly reports: readonly MemberReport[];
   /** Names of the members that a halted recovery has stopped. */
   readonly stopped: readonly string[];
   readonly giveUpRegion: string | undefined;
 }
 
-/** Returns null also if the table cannot be queried, which `readLoss` reports as a possible loss. */
+/** @throws Error if the table cannot be queried, unless the plan has a loss anyway */
 export async function readUnrecordedQuorum(survivors: Survivors): Promise<UnrecordedQuorum | null> {
-  const { reports, stopped, giveUpRegion } = survivors;
-  const recorded = await Promise.all([readMembershipFacts(reports), listPresences()]).catch(fallBackTo(null));
+  const { reports, stopped, giveUpRegion, hasLoss } = survivors;
+  const reading = Promise.all([readMembershipFacts(reports), listPresences()]);
+  const recorded = await (hasLoss ? reading.catch(fallBackTo(null)) : reading);
   if (recorded === null) return null;
   const [membership, notes] = recorded;
   const memberLists = await readMemberLists(reports, listPossibleVoters(membership));

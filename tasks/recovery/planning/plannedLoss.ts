@@ -66,7 +66,10 @@ export async function planNewestState(
   });
   const unknown = listUnknownMembers(recovery, cluster, logEnds);
   const planned = loss === null || unknown.length === 0 ? loss : withUnknownLogs(loss, unknown, listed.flaw !== null);
-  const unrecordedQuorum = await findLostQuorum(recovery, cluster, chosen ?? archived.state, unknownTime.unknownSince);
+  const unrecordedQuorum = await findLostQuorum(recovery, cluster, chosen ?? archived.state, {
+    ...unknownTime,
+    hasLoss: planned !== null,
+  });
   return {
     archived,
     isVerified: isVerified && !hasMemberData,
@@ -78,19 +81,19 @@ export async function planNewestState(
   };
 }
 
-/** @param unknownSince undefined if the cluster never had an archive */
+/** `unknownSince` is undefined if the cluster never had an archive. */
 async function findLostQuorum(
   { request: { giveUpRegion }, continued, copies }: ResolvedRequest,
   { reports, recovering, dormant }: ClusterFacts,
   chosen: LogEnd | ArchivedState | null,
-  unknownSince: string | undefined,
+  { unknownSince, hasLoss }: { readonly unknownSince?: string | undefined; readonly hasLoss: boolean },
 ): Promise<UnrecordedQuorum | undefined> {
   if (unknownSince === undefined) return undefined;
   // An earlier recovery of the same members has terminated those that it has stopped.
   const earlier = findLastStart(recovering, dormant).dormantToken === recovering?.dormantToken ? recovering : null;
   const lastIndex = chosen !== null && 'backup' in chosen ? getLastArchivedIndex(chosen) : (chosen?.lastIndex ?? 0);
   const stopped = [...(earlier?.members ?? []), ...copies.map(({ member }) => member)];
-  const survivors = { reports, stopped, giveUpRegion, lastIndex };
+  const survivors = { reports, stopped, giveUpRegion, lastIndex, hasLoss };
   const found = await readUnrecordedQuorum({ ...survivors, recordedUntilMs: Date.parse(unknownSince) });
   return found ?? continued?.unrecordedQuorum;
 }

@@ -7,6 +7,7 @@ import type { RecoveryPlan, RecoveryReport } from '../../../tasks/recovery/tasks
 import { stubVariable } from '../../environment.ts';
 import {
   at,
+  deny,
   execution,
   fault,
   held,
@@ -107,7 +108,17 @@ test('voters in a region that is given up can have outlived the archive', async 
   await survive(one, 35);
   await record({ [`started#${two}`]: { zone: 'eu-north-1a' }, [`started#${three}`]: { zone: 'eu-north-1a' } });
   const facts = { reports: [], stopped: [one], giveUpRegion: 'eu-north-1', recordedUntilMs: ms(20), lastIndex: 35 };
-  expect(await readUnrecordedQuorum(facts)).toEqual({ members: [two, three], since: at(20), until: null });
+  expect(await readUnrecordedQuorum({ ...facts, hasLoss: false })).toEqual({
+    members: [two, three],
+    since: at(20),
+    until: null,
+  });
+});
+
+test('a query that fails does not show that there were no lost voters', async () => {
+  deny('dynamodb', 'Query');
+  const facts = { reports: [], stopped: [one], giveUpRegion: undefined, recordedUntilMs: ms(20), lastIndex: 35 };
+  await expect(readUnrecordedQuorum({ ...facts, hasLoss: false })).rejects.toThrow();
 });
 
 test('forgotten voters need no confirmation if they were no quorum', async () => {
