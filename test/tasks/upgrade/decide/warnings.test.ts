@@ -1,6 +1,7 @@
 /** What a plan says about clients, and about the options of a halted upgrade. */
 
 import { expect, test } from '@jest/globals';
+import { latestPatch } from '#model/versions/minors.ts';
 import { warnOfWaitingPatch } from '../../../../tasks/maintenance/decide/facts.ts';
 import type { Planned } from '../../../../tasks/upgrade/decide/upgradePlan.ts';
 import { planUpgrade } from '../../../../tasks/upgrade/decide/upgradePlan.ts';
@@ -9,7 +10,7 @@ import { factsOf, surveyOf } from '../../cluster/decide/surveys.ts';
 import { groupOf, instance } from '../../rotation/decide/rotationFacts.ts';
 
 function plan(version: string, input: object, survey: object = {}, more: object = {}) {
-  const releases = ['3.5.36', '3.6.8', '3.6.9', '3.6.10', '3.6.17', '3.7.5'].map(
+  const releases = ['3.5.36', '3.6.8', '3.6.9', '3.6.10', '3.6.17', latestPatch('3.7')].map(
     (one) => ({ version: one, from: 'bucket', arch: null }) as const,
   );
   const facts = factsOf([surveyOf('i-1', { version }, survey)], { releases, ...more });
@@ -29,7 +30,7 @@ test.each<[string, string, boolean | null, string[]]>([
   ['3.5.21', '3.6.17', true, ['3573', '3525']],
   ['3.5.36', '3.6.8', true, ['21663', '3525']],
   ['3.6.17', '3.5.36', true, []],
-  ['3.6.17', '3.7.5', false, ['22209']],
+  ['3.6.17', latestPatch('3.7'), false, ['22209']],
 ])('the plan from %s to %s with auth %s cites the issues %j', (from, to, authEnabled, issues) => {
   const warnings = readWarnings(plan(from, { to }, { authEnabled }));
   expect(warnings.match(/3573|21516|21663|3525|22209/g) ?? []).toEqual(issues);
