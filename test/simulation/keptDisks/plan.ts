@@ -25,11 +25,22 @@ export interface Plan {
   readonly awayDays: number;
   /** Absent: the timeout of the product. */
   readonly hookSeconds?: number;
+  /** The certificates then expire within 7 days. */
+  readonly tls?: boolean;
   /** The state whose task fails in the first ClusterBootstrap. Absent: it succeeds. */
   readonly bootstrapFailsAt?: string | undefined;
 }
 
-export type LostPeers = Plan & { readonly waitsHours: number };
+/** All members are terminated, apart from one that may have been stopped before. */
+export interface LossPlan extends Pick<Plan, 'seed' | 'hookSeconds'> {
+  readonly members: number;
+  readonly hasSurvivor: boolean;
+  /** What the agents cannot reach during the last `outageSeconds`. */
+  readonly missing: readonly ('s3' | 'dynamodb')[];
+  readonly outageSeconds: number;
+  /** Until the operator recovers. */
+  readonly waitsHours: number;
+}
 
 /** The states of ClusterBootstrap after which the members start, whatever becomes of the execution. */
 const statesWithMembers = ['Wait until the member is healthy', 'Confirm the membership', 'Mark the cluster created'];
@@ -60,9 +71,27 @@ export function drawPlan(seed: number): Plan {
   };
 }
 
-export function buildCluster({ members, hookSeconds }: Plan): TestClusterOptions {
+export function drawLossPlan(seed: number): LossPlan {
+  const random = seeded(seed);
+  const members = random.pick([1, 3, 3, 3, 5]);
+  return {
+    seed,
+    members,
+    hasSurvivor: members > 1 && random.chance(0.5),
+    missing: random.pick<LossPlan['missing']>([[], ['s3'], ['s3', 'dynamodb'], ['s3', 'dynamodb']]),
+    outageSeconds: random.pick([10, 60, 120]),
+    waitsHours: random.pick([0, 0.5, 2, 24, 168]),
+    hookSeconds: 150,
+  };
+}
+
+export function buildCluster({
+  members,
+  hookSeconds,
+  tls = false,
+}: Pick<Plan, 'members' | 'hookSeconds' | 'tls'>): TestClusterOptions {
   const revised = (template: string) => template.replace(/(?<="HeartbeatTimeout":\s*)\d+/, String(hookSeconds));
-  return { members, etcd: latestPatch('3.6'), ...(hookSeconds !== undefined && { revised }) };
+  return { members, etcd: latestPatch('3.6'), tls, ...(hookSeconds !== undefined && { revised }) };
 }
 
 export function buildReturningCluster(plan: Plan): TestClusterOptions {

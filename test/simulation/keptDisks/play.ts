@@ -4,11 +4,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'expect';
 import { hookTimeoutMs } from '#model/rules/deadHosts.ts';
 import { problemsOf } from '../../../infra/cli/status/problems/findProblems.ts';
-import { listWaysWithoutHalt } from '../../../infra/cli/status/problems/waysWithoutHalt.ts';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';
 import { createdCluster, prepareTestCluster, succeeds, type TestCluster } from '../../cluster/support/cluster.ts';
 import { listAwsCommands, readStatusHere, runAws } from '../../cluster/support/console.ts';
-import { bootstrap, recover, recovered } from '../../cluster/support/executions.ts';
+import { bootstrap } from '../../cluster/support/executions.ts';
 import { failBootstrap } from '../../cluster/support/failedBootstrap.ts';
 import { startClient } from '../schedules/client.ts';
 import { oneCluster } from '../schedules/invariants.ts';
@@ -17,7 +16,7 @@ import { leaderFirst, setCapacity } from '../schedules/storySteps.ts';
 import { converged, until } from '../schedules/waits.ts';
 import type { Simulation } from '../simulatedMachine.ts';
 import { listLeftovers, watchLastCopies } from './invariants.ts';
-import { buildCluster, buildReturningCluster, countMembers, type LostPeers, type Plan, type Strike } from './plan.ts';
+import { buildCluster, buildReturningCluster, countMembers, type Plan, type Strike } from './plan.ts';
 
 const stack = 'etcd-etcd';
 
@@ -59,48 +58,6 @@ function deploy(plan: Plan): Promise<TestCluster> {
   return plan.bootstrapFailsAt === undefined ? createdCluster(options) : failBootstrap(options, plan.bootstrapFailsAt);
 }
 
-/**
- * One instance is stopped. The others serve for a minute without the archive and the table, and are terminated. The
- * operator starts the first one, and recovers after `waitsHours`.
- */
-export async function playLostPeers(simulation: Simulation, { waitsHours, ...plan }: LostPeers): Promise<void> {
-  const cluster = await createdCluster(buildCluster(plan));
-  const scene = createScene(simulation, cluster, countMembers(plan));
-  scene.mayRestart = true;
-  const client = startClient(scene);
-  const { disturbances, ec2 } = cluster.localAws.services;
-  const findState = (id: string) => ec2.instances().find(({ instanceId }) => instanceId === id)?.state;
-  try {
-    await sleep(20_000);
-    const [leader, follower, survivor] = leaderFirst(scene) as readonly [Host, Host, Host];
-    const rules = (['s3', 'dynamodb'] as const).map((service) =>
-      disturbances.add({ service, caller: /\/i-/, kind: 'error' }),
-    );
-    await sleep(5_000);
-    await strikeHost(scene, survivor, 'stop');
-    await sleep(60_000);
-    await Promise.all([leader, follower].map(({ instanceId }) => ec2.lose(instanceId)));
-    for (const rule of rules) rule.remove();
-    client.stop();
-    await stayAway(scene, plan);
-    await strikeHost(scene, survivor, 'return');
-    await until(async () => (findState(survivor.instanceId) === 'terminated' ? null : 'the survivor has not left'));
-    await sleep(180_000);
-
-    const status = await readStatusHere(cluster);
-    expect(problemsOf(status).map(({ heading }) => heading)).toContain('all-members-lost');
-    expect(listWaysWithoutHalt(status)).toMatchObject([{ machine: 'RecoverCluster' }]);
-    await sleep(waitsHours * 3_600_000);
-    expect(await recover(cluster, {})).toMatchObject({ status: 'FAILED', cause: expect.stringContaining('"confirm"') });
-    const report = await recovered(cluster, { confirm: 'etcd' });
-    expect(report).toMatchObject({ source: survivor.instanceId, loss: expect.stringContaining('were a quorum') });
-    await converged(scene);
-  } finally {
-    client.stop();
-    await cluster.close();
-  }
-}
-
 /** The user data of new instances still reads the agent. */
 async function takeS3Away({ cluster, watch }: Scene, seconds: number): Promise<void> {
   if (seconds === 0) return;
@@ -121,7 +78,11 @@ async function applyStrike(scene: Scene, first: readonly Host[], { afterSeconds,
   await Promise.all(hit.map((host) => strikeHost(scene, host, what)));
 }
 
-async function strikeHost(scene: Scene, { instanceId, region, machine }: Host, what: Strike['what']): Promise<void> {
+export async function strikeHost(
+  scene: Scene,
+  { instanceId, region, machine }: Host,
+  what: Strike['what'],
+): Promise<void> {
   const { ec2 } = region.services;
   const find = () => ec2.instances().find((one) => one.instanceId === instanceId);
   const run = (action: string) =>
@@ -150,10 +111,15 @@ async function stayAway(scene: Scene, { sequel, awayDays, hookSeconds }: Plan): 
           .filter(({ deadHost }) => !deadHost)
           .map((one) => `${one.instanceId} runs`)[0] ?? null,
     );
-  if (awayDays === 0) return;
-  const { events } = scene.cluster.localAws.services;
+  skipTime(scene, awayDays * 86_400_000);
+}
+
+/** Sets all clocks forward, without the schedules that would have run meanwhile. */
+export function skipTime({ cluster, machine }: Scene, ms: number): void {
+  if (ms === 0) return;
+  const { events } = cluster.localAws.services;
   events.stop();
-  scene.machine.timeline.skippedMs += awayDays * 86_400_000;
+  machine.timeline.skippedMs += ms;
   events.start();
 }
 

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { prepareTestCluster } from '../../cluster/support/cluster.ts';
 import { playOnNewMachine } from '../playOnNewMachine.ts';
 import { simulatedReleases } from '../simulatedMachine.ts';
-import { buildCluster, buildReturningCluster, type LostPeers, type Plan } from './plan.ts';
+import { buildCluster, buildReturningCluster, type LossPlan, type Plan } from './plan.ts';
 
 export async function runPlan(plan: Plan): Promise<void> {
   simulatedReleases();
@@ -10,7 +10,7 @@ export async function runPlan(plan: Plan): Promise<void> {
   await playOnNewMachine(join(import.meta.dirname, 'play.ts'), 'playKeptDisks', plan, buildCluster(plan));
 }
 
-export async function runLostPeers(plan: LostPeers): Promise<void> {
+export async function runLossPlan(plan: LossPlan): Promise<void> {
   simulatedReleases();
-  await playOnNewMachine(join(import.meta.dirname, 'play.ts'), 'playLostPeers', plan, buildCluster(plan));
+  await playOnNewMachine(join(import.meta.dirname, 'playLoss.ts'), 'playLoss', plan, buildCluster(plan));
 }

@@ -1,7 +1,7 @@
 /** Sequences in which a disk has the only copy of a write. The hooks have the timeout of the product. */
 import { test } from '@jest/globals';
 import type { Plan, Strike } from './plan.ts';
-import { runLostPeers, runPlan } from './runPlan.ts';
+import { runPlan } from './runPlan.ts';
 
 const strike = (what: Strike['what'], victims: readonly number[], afterSeconds = 0) => ({
   afterSeconds,
@@ -18,6 +18,10 @@ const failedBootstrap = { bootstrapFailsAt: 'Confirm the membership', hookSecond
 
 test.each<[string, Partial<Plan>]>([
   ['a scheduler stops all instances for a week', { strikes: [strike('stop', [0, 1, 2])], awayDays: 7 }],
+  [
+    'all instances are stopped until their certificates have expired',
+    { strikes: [strike('stop', [0, 1, 2])], awayDays: 8, tls: true, hookSeconds: 150 },
+  ],
   ['one host dies, and its instance ends without the operator', { strikes: [strike('die', [1])] }],
   ['the cluster is switched off while a client writes', { sequel: 'switchOff', hookSeconds: 120 }],
   ['the cluster is switched off while a majority is stopped', { ...majorityStops, sequel: 'switchOff' }],
@@ -33,9 +37,3 @@ test.each<[string, Partial<Plan>]>([
   ['the cluster is switched off after a failed bootstrap', { ...failedBootstrap, sequel: 'switchOff' }],
   ['the stack is deleted after a failed bootstrap', { ...failedBootstrap, sequel: 'delete' }],
 ])('no write is lost if %s', (_, plan) => runPlan({ ...calm, ...plan }), 900_000);
-
-test.each([0, 1.5])(
-  'a survivor starts no cluster, and a recovery after %d hours needs a confirmation',
-  (waitsHours) => runLostPeers({ ...calm, hookSeconds: 150, waitsHours }),
-  900_000,
-);
