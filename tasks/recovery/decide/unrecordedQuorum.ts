@@ -22,6 +22,8 @@ export interface LostVoterFacts {
   readonly notes: readonly PresenceRecord[];
   /** Until when the archive's records show which writes there were. */
   readonly recordedUntilMs: number;
+  /** The cluster has never archived, as one of 2.0 whose bootstrap has failed. */
+  readonly lacksArchive?: boolean;
   /** Raft index of the last entry of the chosen data. */
   readonly lastIndex: number;
 }
@@ -46,10 +48,14 @@ export function findUnrecordedQuorum(facts: LostVoterFacts): UnrecordedQuorum | 
   return null;
 }
 
-/** A leader's note tells of all writes (overdueWrites.ts). Another one shows only that its member had no further entry. */
-function getLastSeenMs(name: string, { notes, recordedUntilMs, lastIndex }: LostVoterFacts): number {
+/**
+ * A leader's note tells of all writes that the archive lacks (overdueWrites.ts). Another one shows only that its member
+ * had no further entry.
+ */
+function getLastSeenMs(name: string, { notes, recordedUntilMs, lastIndex, lacksArchive }: LostVoterFacts): number {
   const telling = notes.filter(
-    ({ item, progress }) => progress?.leads || (item === `presence#${name}` && (progress?.commit ?? 0) <= lastIndex),
+    ({ item, progress }) =>
+      (progress?.leads && !lacksArchive) || (item === `presence#${name}` && (progress?.commit ?? 0) <= lastIndex),
   );
   return Math.max(recordedUntilMs, ...telling.map(({ at }) => Date.parse(at)));
 }

@@ -10,7 +10,7 @@ import { readMembershipFacts } from '../cluster/readVoters.ts';
 import { listPossibleVoters, listVotersBeforeStart } from '../decide/recordedMembers.ts';
 import { findUnrecordedQuorum, type LostVoter, type LostVoterFacts } from '../decide/unrecordedQuorum.ts';
 
-interface Survivors extends Pick<LostVoterFacts, 'recordedUntilMs' | 'lastIndex'> {
+interface Survivors extends Pick<LostVoterFacts, 'recordedUntilMs' | 'lastIndex' | 'lacksArchive'> {
   /** Whether the plan needs a confirmation already, as it does if `readLoss` could not query the table either. */
   readonly hasLoss: boolean;
   readonly reports: readonly MemberReport[];

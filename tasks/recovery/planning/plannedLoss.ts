@@ -1,7 +1,9 @@
 /** Predicts the data that a recovery of the newest state will choose, and the writes that it lacks. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type LogEnd, lacksEntry } from '#model/record/logEnd.ts';
 import type { ArchiveRefusal, Damage, UnrecordedQuorum } from '#model/record/recoveryRecord.ts';
+import { readBootstrap } from '../../aws/record.ts';
 import { type NewestArchived, readNewestArchived, withoutRefused } from '../choosing/newestArchived.ts';
 import { type FoundLoss, readLoss } from '../choosing/readLoss.ts';
 import { readRecordedCopies } from '../cluster/copies.ts';
@@ -88,13 +90,18 @@ async function findLostQuorum(
   chosen: LogEnd | ArchivedState | null,
   { unknownSince, hasLoss }: { readonly unknownSince?: string | undefined; readonly hasLoss: boolean },
 ): Promise<UnrecordedQuorum | undefined> {
-  if (unknownSince === undefined) return undefined;
+  const since = unknownSince ?? (await readBootstrap())?.writtenAt;
+  if (since === undefined) return undefined;
   // An earlier recovery of the same members has terminated those that it has stopped.
   const earlier = findLastStart(recovering, dormant).dormantToken === recovering?.dormantToken ? recovering : null;
   const lastIndex = chosen !== null && 'backup' in chosen ? getLastArchivedIndex(chosen) : (chosen?.lastIndex ?? 0);
   const stopped = [...(earlier?.members ?? []), ...copies.map(({ member }) => member)];
   const survivors = { reports, stopped, giveUpRegion, lastIndex, hasLoss };
-  const found = await readUnrecordedQuorum({ ...survivors, recordedUntilMs: Date.parse(unknownSince) });
+  const found = await readUnrecordedQuorum({
+    ...survivors,
+    recordedUntilMs: Date.parse(since),
+    lacksArchive: unknownSince === undefined,
+  });
   return found ?? continued?.unrecordedQuorum;
 }
 

@@ -7,6 +7,7 @@ import type { RecoveryPlan, RecoveryReport } from '../../../tasks/recovery/tasks
 import { stubVariable } from '../../environment.ts';
 import {
   at,
+  clearRecord,
   deny,
   execution,
   fault,
@@ -113,6 +114,16 @@ test('voters in a region that is given up can have outlived the archive', async 
     since: at(20),
     until: null,
   });
+});
+
+test('lost voters of a cluster that has never archived need a confirmation', async () => {
+  await clearRecord();
+  const bootstrap = { clusterToken: 'other', writtenAt: at(0), members: [one, two, three].map((name) => ({ name })) };
+  const claims = Object.fromEntries([one, two, three].map((name) => [`started#${name}`, { zone: 'eu-west-1a' }]));
+  await record({ bootstrap, ...claims, [`presence#${two}`]: note(600, 900, true) });
+  await survive(one, 35);
+  for (const name of [two, three]) terminate(name, 601);
+  await expect(plan()).rejects.toMatchObject(fault('PreflightFailed', 'were a quorum'));
 });
 
 test('a query that fails does not show that there were no lost voters', async () => {
