@@ -8,11 +8,12 @@ import { deployCluster } from '../../../infra/local/start/deploy.ts';
 import { releaseOfTwoThree } from '../../etcdVersions.ts';
 import { tableStays } from '../../infra/local/aws/tables.ts';
 import { listAlarms } from '../support/alarms.ts';
-import { prepareTestCluster, succeeds, type TestCluster, within } from '../support/cluster.ts';
+import { openTestCluster, prepareTestCluster, succeeds, type TestCluster, within } from '../support/cluster.ts';
 import { readStatusHere } from '../support/console.ts';
 import { bootstrap } from '../support/executions.ts';
 import { failBootstrap } from '../support/failedBootstrap.ts';
 import { settled } from '../support/group.ts';
+import { beforeState } from '../support/lambdas.ts';
 import { backedUp } from '../support/maintenance.ts';
 
 const etcd = latestPatch('3.6');
@@ -58,6 +59,24 @@ test("a client's write is backed up, a lost member is replaced, and the bootstra
   await succeeds(bootstrap(cluster, { cluster: 'etcd' }));
   expect([await listProblems(), await read(await anyAddress(), etcd, 'early')]).toEqual([[], 'write']);
   if (isSimulated) await within(30 * 60_000, 'the end of the alarm', async () => !hasAlarm());
+});
+
+test('a bootstrap succeeds although a lost member has been replaced before its last steps', async () => {
+  const opened = Promise.withResolvers<void>();
+  async function replaceMember(): Promise<void> {
+    await opened.promise;
+    await write(await anyAddress(), etcd, 'early', 'write');
+    await cluster.localAws.services.ec2.lose((await cluster.members())[0]?.instanceId ?? '');
+    await settled(cluster, 3, 300_000);
+  }
+  cluster = await openTestCluster({
+    members: 3,
+    etcd,
+    opened: (localAws) => void beforeState(localAws, 'Confirm the membership', replaceMember),
+  });
+  opened.resolve();
+  await succeeds(cluster.ended(cluster.firstExecution));
+  expect([await listProblems(), await read(await anyAddress(), etcd, 'early')]).toEqual([[], 'write']);
 });
 
 test('a write just before the deletion returns with the cluster', async () => {
