@@ -13,6 +13,7 @@ import type { ClusterSettings } from '#model/record/clusterSettings.ts';
 import { getLogGroupName } from '#model/reports/logLines.ts';
 import {
   type ClusterMetric,
+  type ClusterMetricFacts,
   clientMetric,
   clientRecords,
   clusterValues,
@@ -165,7 +166,7 @@ export function createMetrics(context: AgentContext): Metrics {
       versions: state?.peers.map((peer) => peer.version) ?? [],
       findings: housekeeping?.paused === null ? housekeeping.findings : null,
       alarms: version === undefined ? null : await allAlarms(identity.address, version),
-      dns: hasStrandedName(dns?.targets) ? 'notOurs' : (dns?.verdict ?? null),
+      dns: judgeDns({ dns, housekeeping }),
       differing: data == null ? null : data.odd.length + data.split.length,
       archiveBehindMs,
       archiveGaps,
@@ -244,4 +245,10 @@ function countStart(state: string, log: Log) {
     crashes: (all: number) => Math.max(0, all - kept.value.crashesReported),
     markReported: (crashes: number) => kept.set({ starts, startsReported: starts, crashesReported: crashes }),
   };
+}
+
+/** An agent that cannot see the cluster, as when EC2 denies its reads, changes no name. Its last verdict is old. */
+function judgeDns({ dns, housekeeping }: Pick<Description, 'dns' | 'housekeeping'>): ClusterMetricFacts['dns'] {
+  if (housekeeping?.paused != null && housekeeping.code !== 'lockHeld') return 'unknown';
+  return hasStrandedName(dns?.targets) ? 'notOurs' : (dns?.verdict ?? null);
 }
