@@ -121,8 +121,12 @@ async function recordComparison({ record, log }: Parts, before: DormantRecord, o
   const stored = before.data;
   if (own.end === undefined) throw new Error(`the log in ${own.key} cannot be read, so it may have later writes`);
   const best = stored.end === undefined || reachesFurther(own.end, stored.end) ? own : stored;
-  // Its data differs from the majority's. It stays unchecked, so that RecoverCluster decides about its further writes.
-  if (best === own && own.warnings !== undefined) return log('stored data not replaced', { own, stored }, 'warn');
+  // Its data differs from the majority's. It stays unchecked, so that only RecoverCluster drops its further writes.
+  if (best === own && own.warnings !== undefined) {
+    log('stored data not replaced', { own, stored }, 'warn');
+    const why = 'its log reaches further than the stored one, but its data differs from that of the other members';
+    return record.audit({ what: `a copy of the data of ${own.member} is in ${own.key}`, why });
+  }
   const { unchecked = [], lastStartAt } = stored;
   const data = {
     ...best,
