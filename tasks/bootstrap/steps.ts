@@ -148,7 +148,7 @@ export const writeBootstrapRecord: Handler<'writeBootstrapRecord'> = async ({
     members: found.map((instance) => toBootstrapMember(instance, isSecure)),
     writtenAt,
     writtenBy: execution,
-    ...(isRestored && { createdAt: writtenAt }),
+    ...(isRestored && ({ createdAt: writtenAt, isUnfinished: true } as const)),
     ...(withAuth && { withAuth }),
   } as const;
   const before = await readBootstrap();

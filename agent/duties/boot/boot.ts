@@ -79,7 +79,8 @@ async function decide(
   const bootstrap = await context.record.readBootstrap();
   const adoption = bootstrap === null || bootstrap.adopted ? await awaitsAdoption(bootstrap !== null) : null;
   const started = adoption === null ? await context.record.readStarted(instanceId) : null;
-  const record = { bootstrap, adoption, claim: started?.claim ?? null };
+  const hasDormantItem = bootstrap?.isUnfinished === true && (await context.record.readDormant()) !== null;
+  const record = { bootstrap, adoption, claim: started?.claim ?? null, hasDormantItem };
   // Read again, since the queries took time.
   return { decision: decideBoot({ instanceId, disk: await readDiskState(context), record }), bootstrap };
 }

@@ -35,7 +35,7 @@ export interface BootstrapRecord {
   readonly writtenBy: string;
   /** ISO 8601. From then on, no agent with an empty disk forms a new cluster. */
   readonly createdAt?: string;
-  /** An agent has set `createdAt`, because a client had written. ClusterBootstrap removes this in its last step. */
+  /** `createdAt` was set early, for a client's write or a clone's data. ClusterBootstrap removes this in its last step. */
   readonly isUnfinished?: true;
   /** AdoptCluster wrote the record, without members: the instances join a cluster that existed before. */
   readonly adopted?: true;

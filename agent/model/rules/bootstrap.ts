@@ -37,6 +37,8 @@ export interface RecordFacts {
   readonly bootstrap: Pick<BootstrapRecord, 'members' | 'createdAt' | 'isUnfinished'> | null;
   /** Why an adoption does not let instances join; null: it does, or there is none. */
   readonly adoption: string | null;
+  /** Whether the cluster has stored data, or has had any. Its first members then never form it anew. Absent: no. */
+  readonly hasDormantItem?: boolean;
   /** The claim in this member's `started#` item; null if there is none. */
   readonly claim: string | null;
 }
@@ -80,7 +82,7 @@ export function isWiped({ hasRun, hasMember }: Pick<DataOnDisk, 'hasRun' | 'hasM
 function decideWithRecord(
   instanceId: string,
   data: DataOnDisk,
-  { bootstrap, adoption, claim }: RecordFacts,
+  { bootstrap, adoption, claim, hasDormantItem }: RecordFacts,
 ): BootDecision {
   if (adoption !== null) return wait('awaitingAdoption', adoption);
   if (bootstrap === null) return wait('awaitingBootstrap', 'there is no bootstrap record yet');
@@ -89,7 +91,8 @@ function decideWithRecord(
   const isNamed = members.some((member) => member.instanceId === instanceId);
   const hasLostDisk = claim !== null && claim !== data.claim;
   // A client can write to the first quorum while the other first members still install etcd.
-  if (isNamed && !hasLostDisk && !isBootstrapFinished(bootstrap))
+  const isForming = createdAt === undefined || (bootstrap.isUnfinished === true && !hasDormantItem);
+  if (isNamed && !hasLostDisk && isForming)
     return { action: 'formNew', reason: `the bootstrap record names ${instanceId}` };
   if (createdAt !== undefined)
     return { action: 'join', reason: `the cluster was created at ${createdAt} and this disk is empty: it has to join` };

@@ -27,8 +27,16 @@ export const allCertificatesEnded = 'certificates ended';
 /** Represents a cluster in several regions whose settings could not be read, so that only the home region is seen. */
 export const regionsUnknown = 'regions unknown';
 
+/** Represents a cluster that is not marked as created, so that no agent repairs it. */
+export const notCreated = 'not created';
+
 export type Cause =
-  Heading | typeof regionsUnknown | typeof atWork | typeof noAgentReached | typeof allCertificatesEnded;
+  | Heading
+  | typeof notCreated
+  | typeof regionsUnknown
+  | typeof atWork
+  | typeof noAgentReached
+  | typeof allCertificatesEnded;
 
 /** A heading, optionally limited to problems or reasons with one of the codes. */
 type Consequence = Heading | readonly [heading: Heading, ...codes: ReasonCode[]];
@@ -83,7 +91,7 @@ const consequences: Readonly<Partial<Record<Cause, readonly Consequence[]>>> = {
   'regions-halted': ofHaltedOperation,
   'adoption-halted': ofHaltedOperation,
   'adoption-pending': ['member-missing'],
-  'bootstrap-failed': ['member-not-healthy', 'member-waiting-to-join'],
+  [notCreated]: ['member-not-healthy', 'member-waiting-to-join'],
   'region-not-answering': ofUnseenRegion,
   [regionsUnknown]: ofUnseenRegion,
   'record-unreachable': [

@@ -22,6 +22,7 @@ import {
   type Cause,
   faultsOfAll,
   noAgentReached,
+  notCreated,
   regionsUnknown,
   type Symptom,
   withoutConsequences,
@@ -49,6 +50,7 @@ export function problemsOf(facts: StatusFacts): readonly Problem[] {
   const isRefusing = instances.length > 0 && instances.every(({ agent }) => agent?.problems.some(isEnded));
   const known: Cause[] = [];
   if (operating(facts)) known.push(atWork);
+  if (facts.bootstrap?.createdAt === undefined && !isUnread(facts, 'DynamoDB')) known.push(notCreated);
   if (isUnseen) known.push(noAgentReached);
   if (facts.regions === 'unknown') known.push(regionsUnknown);
   if (isRefusing) known.push(allCertificatesEnded);

@@ -129,6 +129,17 @@ describe('an agent that boots', () => {
     });
   });
 
+  test.each([
+    ['after the first write of a client', false, 'formNew'],
+    ['for a clone, or after a recovery', true, 'join'],
+  ])('as a first member of an unfinished bootstrap, %s', (_, hasDormantItem, action) => {
+    const data = { hasMember: false, hasRun: false, owner: null, claim: null, spec: null };
+    const bootstrap = { members: [member('i-1')], createdAt: 'X', isUnfinished: true } as const;
+    const record = { bootstrap, adoption: null, claim: null, hasDormantItem };
+    const disk = { isStored: false, stoppedByRecovery: null, data };
+    expect(decideBoot({ instanceId: 'i-1', disk, record }).action).toBe(action);
+  });
+
   test.each<[Partial<Boot>, string, string]>([
     [{}, 'awaitingBootstrap', 'there is no bootstrap record yet'],
     [{ diskHasMember: true, bootstrap: { members: [] } }, 'startExisting', 'the disk holds a member'],
