@@ -37,10 +37,13 @@ interface Joiner extends AgentContext {
 }
 
 const pauseMs = 500;
+/** Only the boot renews the certificates of an instance without a member. They last a day at least. */
+const longestWaitMs = 3_600_000;
 
 /**
  * Retries until this instance is registered and may start. Reports the reason for waiting.
- * @returns null if an operation has ended, since the transport may have changed, or if the cluster is dormant
+ * @returns null if an operation has ended, since the transport may have changed, if the cluster is dormant, and after
+ * a long wait
  */
 export async function join(
   context: AgentContext,
@@ -52,6 +55,7 @@ export async function join(
   const hasOperationEnded = createOperationWatch(joiner);
   const secondMember = createSecondMember(joiner);
   const logChange = logChanges(log);
+  const untilMs = clock.preciseMs() + longestWaitMs;
   // Earlier answers may be from before the first member of a resumed cluster was launched.
   for (let need: Need = 'fresh'; ; need = 'waiting') {
     const step = await takeNextStep(joiner, { hasOperationEnded, secondMember, need }).catch((error: Error) =>
@@ -59,6 +63,7 @@ export async function join(
     );
     if (step === 'outdated') return null;
     if (step.spec !== null) return step.spec;
+    if (clock.preciseMs() > untilMs) return null;
     enter('joining', step.reason, step.code);
     logChange(step.reason, 'joining', { reason: step.reason });
     await clock.sleep(pauseMs);
