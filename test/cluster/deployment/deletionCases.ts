@@ -33,7 +33,7 @@ async function deleteRetained(): Promise<void> {
 
 test.each([true, false])('a deletion (with a quorum: %s) does not wait for a lifecycle hook', async (hasQuorum) => {
   expect(await own.firstEnd(await deployCluster(localAws, prepared))).toEqual({ status: 'SUCCEEDED' });
-  const [first, second] = await localAws.instances();
+  const [first, second, survivor] = await localAws.instances();
   if (hasQuorum) {
     const stateMachineArn = `arn:aws:states:eu-west-1:123456789012:stateMachine:${stack}-RotateInstances`;
     const input = JSON.stringify({ reason: 'a test' });
@@ -49,7 +49,9 @@ test.each([true, false])('a deletion (with a quorum: %s) does not wait for a lif
   expect(own.log()).not.toContain('deadline passed');
   const { name = '' } = localAws.services.s3.store.buckets().find((bucket) => bucket.name.startsWith(stack)) ?? {};
   const keys = localAws.services.s3.store.list(name, '', '', 1_000).map(({ key }) => key);
-  expect(keys).toContainEqual(expect.stringMatching(/^data\/.*\/member-\d\.tar\.gz$/));
+  // Without a quorum, several members may upload their data, so each has an object of its own.
+  const file = hasQuorum ? 'member-\\d' : `kept-${survivor?.instanceId}`;
+  expect(keys).toContainEqual(expect.stringMatching(`^data/.*/${file}\\.tar\\.gz$`));
   if (hasQuorum) expect(keys).toContainEqual(expect.stringMatching(/^base\/.*\.json$/));
   await deleteRetained();
 });
