@@ -37,7 +37,7 @@ export interface RecordFacts {
   readonly bootstrap: Pick<BootstrapRecord, 'members' | 'createdAt' | 'isUnfinished'> | null;
   /** Why an adoption does not let instances join; null: it does, or there is none. */
   readonly adoption: string | null;
-  /** Whether the cluster has stored data, or has had any. Its first members then never form it anew. Absent: no. */
+  /** Whether the cluster has stored data, or has had any. Its first members then never form a new one. Absent: no. */
   readonly hasDormantItem?: boolean;
   /** The claim in this member's `started#` item; null if there is none. */
   readonly claim: string | null;

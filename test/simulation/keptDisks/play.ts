@@ -151,9 +151,9 @@ function followStatus(scene: Scene): Promise<void> {
 /** Runs the commands in the first problem of the status, apart from those that accept a loss. Returns that problem. */
 async function followFirstAdvice(scene: Scene): Promise<string | null> {
   await sleep(10_000);
-  // A skipped week lacks its backups and restore tests. A failed bootstrap is repeated at the end.
+  // A skipped week lacks its backups, its restore tests and the client's renewal. A failed bootstrap is repeated later.
   const problems = problemsOf(await readStatusHere(scene.cluster)).filter(
-    ({ heading }) => !/^(backup|restore|bootstrap)/.test(heading),
+    ({ heading }) => !/^(backup|restore|bootstrap|client-certificate)/.test(heading),
   );
   const text = problems[0]?.text ?? null;
   await runCommands(
