@@ -10,6 +10,7 @@ import { readStatusHere } from '../../cluster/support/console.ts';
 import { recover, recovered } from '../../cluster/support/executions.ts';
 import { backedUp } from '../../cluster/support/maintenance.ts';
 import { type Client, startClient } from '../schedules/client.ts';
+import { oneCluster } from '../schedules/invariants.ts';
 import { createScene, type Host, type Scene } from '../schedules/scene.ts';
 import { leaderFirst } from '../schedules/storySteps.ts';
 import { converged, until } from '../schedules/waits.ts';
@@ -21,10 +22,12 @@ export async function playLoss(simulation: Simulation, plan: LossPlan): Promise<
   const cluster = await createdCluster(buildCluster(plan));
   const scene = createScene(simulation, cluster, plan.members);
   scene.mayRestart = true;
+  scene.checks.add(oneCluster(scene));
   const client = startClient(scene);
   try {
     await backedUp(cluster);
     await sleep(20_000);
+    expect(client.firstWriteAfter(0)).toBeDefined();
     const survivor = await loseMembers(scene, client, plan);
     await sleep((plan.hookSeconds ?? 0) * 1_000 + 120_000);
     if (survivor !== undefined) await startSurvivor(scene, survivor);
