@@ -91,6 +91,21 @@ const seesLeader = (leaderId: string | null) => {
   description = { ...description, member: member && { ...member, leaderId } };
 };
 
+test.each([
+  ['other', 1],
+  ['lockHeld', 0],
+] as const)("while the leader's repairs pause for the reason %s, DnsUnknown is %i", async (code, DnsUnknown) => {
+  const { member } = description;
+  description = {
+    ...description,
+    member: member && { ...member, isLeader: true },
+    dns: { verdict: 'inSync', reason: 'all names are right' },
+    housekeeping: { at: 'then', paused: 'no view', code, findings: [] },
+  };
+  await start().publish();
+  expect(records).toContainEqual(expect.objectContaining({ DnsUnknown }));
+});
+
 test('the log and the log group get the same record', async () => {
   await start().publish();
   expect(records).toHaveLength(1);
