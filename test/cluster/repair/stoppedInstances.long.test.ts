@@ -9,6 +9,8 @@ import { listAwsCommands, readStatusHere, runAws } from '../support/console.ts';
 import { describeGroup, leaderFirst, settled } from '../support/group.ts';
 import { backedUp } from '../support/maintenance.ts';
 
+const passingStates = ['InService', 'Terminating', 'Terminating:Wait', 'Terminating:Proceed'];
+
 let cluster: TestCluster;
 beforeAll(async () => {
   // The shortest timeout that Auto Scaling allows.
@@ -34,7 +36,7 @@ test.each([
   const states = await within(60_000, 'the end of the hooks', async () => {
     const { Instances = [] } = await describeGroup(cluster);
     const found = ids.map((id) => Instances.find(({ InstanceId }) => InstanceId === id)?.LifecycleState);
-    return found.every((state) => state !== 'InService' && state !== 'Terminating:Wait') && found;
+    return found.every((state) => !passingStates.includes(state ?? '')) && found;
   });
   expect(states).toEqual(Array(3).fill('Terminating:Retained'));
   outage?.remove();
