@@ -16,6 +16,7 @@ import { reachesFurther } from '#model/rules/recovery.ts';
 import { archiveMember, findLogDamage } from '#storage/dataArchive.ts';
 import { surveyLog } from '#storage/wal/beyondArchive.ts';
 import { readLogState } from '#storage/wal/state.ts';
+import { readVoters } from '#storage/wal/voters.ts';
 import type { Uploaded } from '../../clients/aws/awsUploads.ts';
 import { connectToRunningEtcd } from '../../clients/etcd/currentClient.ts';
 import { healthKeys } from '../../clients/etcd/etcdClient.ts';
@@ -65,12 +66,14 @@ export function createDormancy(parts: Parts, flush: () => Promise<void>): Dorman
 
   /** etcd must be stopped. */
   async function upload(position: RaftPosition, hasQuorum: boolean, notes: StoreNotes): Promise<StoredData> {
+    const { unchecked, ...others } = notes;
     const data = {
       ...(await uploadAndVerifyData(parts, position, notes)),
       ...(await compareWithArchive(parts)),
       // The watches of old clients end then, instead of missing events.
       ...(!hasQuorum && { passesRevisions: mostLostWrites }),
-      ...notes,
+      ...others,
+      ...(unchecked && !isSoleVoter(layout.dataDir) && { unchecked }),
     };
     // Without a quorum, the archive would claim to be complete until now. The stored data has the last writes too, so a
     // failure must not keep it from the record.
@@ -110,6 +113,20 @@ export function createDormancy(parts: Parts, flush: () => Promise<void>): Dorman
       return 'stored';
     },
   };
+}
+
+/**
+ * Returns whether the log has removed all other voters. The agent's list can still have the last of them, which has left
+ * and will compare no log. Of two voters, neither commits a write without the other, so this log has them all.
+ */
+function isSoleVoter(dataDir: string): boolean {
+  try {
+    const [first, ...others] = readVoters(dataDir);
+    return first !== undefined && others.length === 0 && first === readLogState(dataDir, false)?.memberId;
+  } catch (error) {
+    logIfProgrammingError(error);
+    return false;
+  }
 }
 
 /**

@@ -15,7 +15,7 @@ import { newFolder } from '../../../folders.ts';
 import type { Partly } from '../../../partly.ts';
 import { message } from '../../../protobuf.ts';
 import { logFile } from '../../logFile.ts';
-import { entry } from '../../storage/wal/logRecords.ts';
+import { entry, metadata } from '../../storage/wal/logRecords.ts';
 import { contextWith } from '../context.ts';
 import { createTrace, inOrder } from '../trace.ts';
 
@@ -28,7 +28,6 @@ const isLast = inOrder(true);
 function member({ record, damaged, ...more }: Partly<AgentContext> & { readonly damaged?: boolean | undefined } = {}) {
   const { done, call } = createTrace();
   const folder = newFolder();
-  const metadata = { kind: recordKinds.metadata, data: message([0xa1, 0xc1]) };
   const log = logFile([metadata, ...[1, 2, 3, 4, 5, 6, 7].map((index) => entry(4, index))], true);
   const file = `${folder}/member/wal/0000000000000000-0000000000000000.wal`;
   mkdirSync(damaged ? file : `${folder}/member/wal`, { recursive: true });
@@ -151,6 +150,22 @@ test.each([
   expect(await store(isLast, false)).toBe('stored');
   expect(done.join()).not.toMatch(/member-\d/);
   expect(replaceDormant.mock.calls).toMatchObject([[before, { data: { member: best, unchecked: ['i-3'] } }]]);
+});
+
+test.each([
+  ['the other voter', [0xa2], undefined],
+  ['itself', [0xa1], ['i-2']],
+  ['no voter', [], ['i-2']],
+])('without a quorum, a member whose log removes %s', async (_, removed, unchecked) => {
+  const { store, replaceDormant, file } = member();
+  const changes = [[0, 0xa1], [0, 0xa2], ...removed.map((id) => [1, id])].map(([type = 0, id = 0], at) => ({
+    kind: recordKinds.entry,
+    data: message([1, 4, at + 1, message([0, type, id])]),
+  }));
+  writeFileSync(file, logFile([metadata, ...changes], true));
+  await store(isLast, false, { unchecked: ['i-2'] });
+  const [, written] = (replaceDormant.mock.calls[0] ?? []) as unknown[];
+  expect((written as DormantRecord).data.unchecked).toEqual(unchecked);
 });
 
 test('a kept instance whose log cannot be read stays unchecked', async () => {
