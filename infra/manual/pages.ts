@@ -5,7 +5,7 @@ import { constructPage } from './constructPage.ts';
 import { fillGeneratedParts } from './generatedParts.ts';
 import { machinePictures, machinesPage } from './machinesPage.ts';
 import { metricsPage } from './metricsPage.ts';
-import { releasesPage } from './releasesPage.ts';
+import { oldReleasesPage, releasesPage } from './releasesPage.ts';
 import { settingsPage } from './settingsPage.ts';
 import { tablePage } from './tablePage.ts';
 
@@ -15,6 +15,7 @@ export const generatedPages: Readonly<Record<string, (path: string) => string | 
   'docs/commands.md': async (path) => fillGeneratedParts(path, listCommands(), await commandsPage()),
   'docs/monitoring.md': (path) => fillGeneratedParts(path, alarmsPage(), metricsPage()),
   'docs/supported-releases.md': (path) => fillGeneratedParts(path, releasesPage()),
+  'docs/old-etcd.md': (path) => fillGeneratedParts(path, oldReleasesPage()),
   'docs/state-machines.md': machinesPage,
   'docs/internals/table.md': () => tablePage(),
   ...machinePictures,

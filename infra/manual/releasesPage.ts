@@ -1,27 +1,44 @@
-/** The text of docs/supported-releases.md, from the tables of etcd's minors and hops. */
+/** The generated text of docs/supported-releases.md and docs/old-etcd.md, from the tables of etcd's minors and hops. */
 import { type ClientEffect, clientEffects } from '#model/versions/clientEffects.ts';
 import { getHopFacts, type HopFacts } from '#model/versions/hops.ts';
 import { getMinorFacts } from '#model/versions/minors.ts';
 import { type Platform, platforms } from '#model/versions/platforms.ts';
 import { isVerifiable, judgePublishedSums } from '#model/versions/releases.ts';
-import { type Minor, minors } from '#model/versions/versions.ts';
+import { compareVersions, type Minor, minors } from '#model/versions/versions.ts';
 import manifest from '../../package.json' with { type: 'json' };
 import { defaultEtcdVersion } from '../cdk/settings/settingsSchema.ts';
 import { formatSentence, formatTable, joinParagraphs } from './markdown.ts';
+
+/** The manual describes this release and later ones. docs/old-etcd.md has the earlier ones, and the v2 API. */
+const firstCurrent = '3.5.0';
+
+const isOld = (minor: Minor) => compareVersions(`${minor}.0`, firstCurrent) < 0;
+
+/** Only a cluster that runs an old release can meet such an effect. */
+const isOldEffect = ({ ranges }: ClientEffect) => ranges.every(([from]) => compareVersions(from, firstCurrent) <= 0);
+
+const isOldRequirement = (minor: Minor, name: keyof HopFacts) =>
+  compareVersions(`${minor}.0`, firstCurrent) <= 0 || name === 'v2ApiOff' || name === 'emptyV2Store';
 
 const introduction = `## Which etcd to run
 
 A new cluster gets etcd ${defaultEtcdVersion}, unless you set \`etcdVersion\`. For production, run the newest patch release of ${minors.at(-2)} or ${minors.at(-1)}: the etcd project maintains its two newest minors. [Maintenance](maintenance.md#what-is-pending) reports when yours falls behind.
 
-The appliance runs every minor from ${minors[0]} to ${minors.at(-1)}, so that it can [adopt](adopting.md) an old cluster and [upgrade](upgrades.md) it. It also runs patch releases that are newer than those below. A newer minor needs [an update of the appliance](updating.md).`;
+The appliance also runs patch releases that are newer than those below, and [every older minor](old-etcd.md) from ${minors[0]} on. A newer minor needs [an update of the appliance](updating.md).`;
 
 const upgrades = `## What each upgrade requires
 
-An upgrade goes through every minor in turn, and meets these requirements by itself. You only have to act if auth is on before 3.5, or if there are keys of the v2 API before 3.6. It refuses 2.0.0 to 2.0.2 as a target because they can panic, and 3.5.0 to 3.5.2 because they can corrupt their data.`;
+An upgrade goes through every minor in turn, and meets these requirements by itself. It refuses 3.5.0 to 3.5.2 as a target, because they can corrupt their data.`;
 
 const effects = `## Known effects on clients
 
 The plan of an upgrade warns of these, and does not refuse for them.`;
+
+const oldUpgrades = `## What the old hops require
+
+An upgrade meets these requirements by itself, as it does [those of later hops](supported-releases.md#what-each-upgrade-requires). You only have to act if auth is on before 3.5, or if there are keys of the v2 API before 3.6. It refuses 2.0.0 to 2.0.2 as a target, because they can panic.`;
+
+const oldEffects = `The plan warns of these effects on clients, and of [those that later releases also have](supported-releases.md#known-effects-on-clients):`;
 
 const tools = `## Node, the CDK and Linux
 
@@ -57,22 +74,53 @@ const requirements: Readonly<Record<keyof HopFacts, (value: string | true) => st
   downgrade: () => 'It can be downgraded later.',
 };
 
+const newestFirst = minors.toReversed();
+
+const uploadColumn = 'needs [an upload](runbook.md#release-unavailable)';
+
 /** The generated part of docs/supported-releases.md. */
 export function releasesPage(): string {
   return joinParagraphs(
     introduction,
     formatTable(
-      ['minor', 'newest known release', 'API of clients', 'needs [an upload](runbook.md#release-unavailable)'],
-      minors.toReversed().map(describeMinor),
+      ['minor', 'newest known release', uploadColumn],
+      newestFirst.filter((minor) => !isOld(minor)).map(describeMinor),
     ),
     upgrades,
-    formatTable(['to', 'rule', 'why', 'source'], minors.toReversed().flatMap(describeHop)),
+    formatRequirements((minor, name) => !isOldRequirement(minor, name)),
     effects,
-    formatTable(['releases', 'effect', 'source'], clientEffects.map(describeEffect)),
+    formatEffects(clientEffects.filter((effect) => !isOldEffect(effect))),
     tools,
     formatTable(['platform', 'last day with patches', 'what to do'], Object.values(platforms).map(describePlatform)),
     appliance,
   );
+}
+
+/** The generated part of docs/old-etcd.md. */
+export function oldReleasesPage(): string {
+  return joinParagraphs(
+    '## The old releases',
+    formatTable(
+      ['minor', 'newest known release', uploadColumn, 'API of clients'],
+      newestFirst.filter(isOld).map((minor) => [...describeMinor(minor), describeApi(minor)]),
+    ),
+    oldUpgrades,
+    formatRequirements(isOldRequirement),
+    oldEffects,
+    formatEffects(clientEffects.filter(isOldEffect)),
+  );
+}
+
+function formatRequirements(isListed: (minor: Minor, name: keyof HopFacts) => boolean): string {
+  const names = Object.keys(requirements) as (keyof HopFacts)[];
+  const rows = newestFirst.flatMap((minor) =>
+    names.filter((name) => isListed(minor, name)).flatMap((name) => describeRequirement(minor, name)),
+  );
+  return formatTable(['to', 'rule', 'why', 'source'], rows);
+}
+
+function formatEffects(listed: readonly ClientEffect[]): string {
+  return formatTable(['releases', 'effect', 'source'], listed.map(describeEffect));
 }
 
 function describeEffect({ ranges, effect, source }: ClientEffect): readonly string[] {
@@ -87,9 +135,14 @@ function describePlatform({ name, endsOn, consequence, remedy, source }: Platfor
 }
 
 function describeMinor(minor: Minor): readonly string[] {
-  const { latestPatch, dataApi, v2ByDefault, enableV2 } = getMinorFacts(`${minor}.0`);
+  const { latestPatch } = getMinorFacts(`${minor}.0`);
+  return [minor, latestPatch, describeUpload(latestPatch)];
+}
+
+function describeApi(minor: Minor): string {
+  const { dataApi, v2ByDefault, enableV2 } = getMinorFacts(`${minor}.0`);
   const v2 = v2ByDefault ? ' and v2' : enableV2 ? ', and v2 if the cluster began before 3.4 or was adopted' : '';
-  return [minor, latestPatch, dataApi === 'v2' ? 'v2' : `v3${v2}`, describeUpload(latestPatch)];
+  return dataApi === 'v2' ? 'v2' : `v3${v2}`;
 }
 
 function describeUpload(release: string): string {
@@ -97,11 +150,7 @@ function describeUpload(release: string): string {
   return judgePublishedSums(release) === 'no' ? 'yes' : 'if GitHub lacks its `SHA256SUMS`';
 }
 
-function describeHop(minor: Minor): readonly (readonly string[])[] {
-  const facts = getHopFacts(minor);
-  return (Object.keys(requirements) as (keyof HopFacts)[]).flatMap((name) => {
-    const fact = facts[name];
-    if (fact === undefined) return [];
-    return [[minor, requirements[name](fact.value), formatSentence(fact.reason), fact.source]];
-  });
+function describeRequirement(minor: Minor, name: keyof HopFacts): readonly (readonly string[])[] {
+  const fact = getHopFacts(minor)[name];
+  return fact === undefined ? [] : [[minor, requirements[name](fact.value), formatSentence(fact.reason), fact.source]];
 }

@@ -25,7 +25,7 @@ export interface MinorFacts {
    * record (etcdmain/config.go: resolveUrls).
    */
   readonly keepsAdvertisedName: boolean;
-  /** TLS features, measured with real binaries: docs/supported-releases.md, "TLS by etcd minor". */
+  /** TLS features, measured with real binaries: docs/old-etcd.md, "TLS by etcd minor". */
   readonly tls: TlsFacts;
 }
 

@@ -129,7 +129,7 @@ export const updateBehaviours: Readonly<Record<keyof GivenSettings, UpdateBehavi
     refuses: 'during the adoption, or closing port 2381',
     replaces: ['rule'],
   }),
-  legacyNames: { ...immediate, refuses: 'during the adoption, or [leaving names](adopting.md#leave-the-old-names)' },
+  legacyNames: { ...immediate, refuses: 'during the adoption, or [leaving names](old-etcd.md#leave-the-old-names)' },
 
   subnetIds: { ...onNewInstances, refuses: `[removing a member's subnet](${placementSteps})` },
   image: requireStep('[rotate or maintain](maintenance.md#images)'),

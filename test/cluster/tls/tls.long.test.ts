@@ -1,4 +1,4 @@
-/** TLS of every etcd minor on both ports. See docs/supported-releases.md, "TLS by etcd minor". */
+/** TLS of every etcd minor on both ports. See docs/old-etcd.md, "TLS by etcd minor". */
 import { X509Certificate } from 'node:crypto';
 import type { SecureVersion } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';

@@ -16,6 +16,6 @@ export function listWaysToV2Api(facts: StatusFacts): readonly WayOut[] {
 export function warnOfV2Api(facts: StatusFacts): readonly Warning[] {
   return listWaysToV2Api(facts).map((way) => ({
     text: `the v2 API is off, because the unfinished upgrade of ${facts.upgrade?.beganAt} has turned it off. Its clients fail. ${formatWays([way])}`,
-    page: 'docs/supported-releases.md#the-v2-api',
+    page: 'docs/old-etcd.md#the-v2-api',
   }));
 }

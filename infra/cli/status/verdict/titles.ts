@@ -34,7 +34,7 @@ const warningTitles: Readonly<Record<string, string>> = {
   'docs/database.md#memory': 'Memory not tuned',
   'docs/maintenance.md#actions-in-the-ec2-console': 'Unused or unhealthy instance',
   'docs/sizing.md': 'Large backups',
-  'docs/supported-releases.md#the-v2-api': 'The v2 API is off',
+  'docs/old-etcd.md#the-v2-api': 'The v2 API is off',
   'docs/users.md#after-auth-was-off': 'Users to review',
   'docs/users.md#limits': 'Limits of auth',
   'docs/users.md#turn-auth-on': 'Auth is still on',
