@@ -39,7 +39,7 @@ export function warnOfSharedNames(settings: CloneSettings): string | false {
 
 export function* adviseOnCopy(copyRegion: string | undefined, farRegions: readonly string[]): Generator<string> {
   if (copyRegion !== undefined && farRegions.includes(copyRegion))
-    yield `copyRegion is ${copyRegion}, a region of the cluster, where a clone cannot have the cluster's name or its DNS names. Prefer a region without members (docs/disaster-recovery.md#a-cluster-in-several-regions)`;
+    yield `copyRegion is ${copyRegion}, a region of the cluster, where a clone cannot have the cluster's name or its DNS names. Prefer a region without members (docs/regions.md#deploy-a-clone-from-the-archive)`;
 }
 
 /** Route 53 publishes its metrics only there (its guide: Monitoring health checks using CloudWatch). */

@@ -255,7 +255,7 @@ const certificateFields = {
   tls: setting(boolean, 'Members use TLS and require certificates of clients and of each other.', true),
   certificateDays: setting(
     duration(1, 90, 'd'),
-    'Validity of the certificates of members and agents. Agents renew them at half of that time, and at once if it rises. Default: 7, or 30 in three regions, whose members serve [without the home region](disaster-recovery.md#move-a-serving-cluster-to-a-clone) but cannot renew then',
+    'Validity of the certificates of members and agents. Agents renew them at half of that time, and at once if it rises. Default: 7, or 30 in three regions, whose members serve [without the home region](regions.md#move-a-serving-cluster-to-a-clone) but cannot renew then',
   ),
   certificateAuthorityGeneration: setting(
     whole(1, 1_000),

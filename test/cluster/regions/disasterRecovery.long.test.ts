@@ -7,7 +7,7 @@ import { expect, test } from '@jest/globals';
 import { lastingNames } from '#model/dns/endpointNames.ts';
 import { findNewestBackup, followLog, parsePartKeys } from '../../../tasks/recovery/decide/archivedState.ts';
 import { onTestFinished } from '../../jest/lifecycle.ts';
-import { textOf } from '../../pages.ts';
+import { sectionOf, textOf } from '../../pages.ts';
 import { archived, archiveKeys, etcd, writeAll } from '../support/archive.ts';
 import { createdCluster, eventually, sdkOptions, statusOf, type TestCluster, testRegions } from '../support/cluster.ts';
 import { type Finished, startCommand } from '../support/commands.ts';
@@ -27,7 +27,9 @@ import {
 
 const [home, second] = testRegions;
 const watched = { outsideAlarmTopicArn: 'arn:aws:sns:us-east-1:123456789012:pager' };
-const page = textOf('docs/disaster-recovery.md').replace(/.*^(?=## Recover a lost region$)/ms, '');
+const page =
+  textOf('docs/disaster-recovery.md').replace(/.*^(?=## Recover a lost region$)/ms, '') +
+  sectionOf(textOf('docs/regions.md'), 'Deploy a clone from the archive');
 
 /** Returns the rest of the page's line of code with this beginning. */
 function findInPage(beginning: string): string {

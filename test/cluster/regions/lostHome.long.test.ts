@@ -1,4 +1,4 @@
-/** 1 + 1 + 1 members of real etcd, with auth: what `status` says before the home is lost, and docs/disaster-recovery.md after it. */
+/** 1 + 1 + 1 members of real etcd, with auth: what `status` says before the home is lost, and docs/regions.md after it. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
@@ -19,7 +19,7 @@ import { cutBetween } from '../support/regionOutages.ts';
 import { bootstrapClone, cloneRegion, common, createZone, domain, hostedZone } from './clones.ts';
 
 const [home, second, third] = threeTestRegions;
-const page = sectionOf(textOf('docs/disaster-recovery.md'), 'Move a serving cluster to a clone');
+const page = sectionOf(textOf('docs/regions.md'), 'Move a serving cluster to a clone');
 const settings = { ...common, auth: true };
 
 let cluster: TestCluster;

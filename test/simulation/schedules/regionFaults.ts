@@ -1,4 +1,4 @@
-/** Outages of a cluster in three regions, and its promise: docs/guarantees.md#loss-of-a-region. */
+/** Outages of a cluster in three regions, and its promise: docs/regions.md#guarantees. */
 
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
