@@ -100,10 +100,11 @@ test('members accept a client certificate that an operator has requested', async
 
 const testWithDiscovery = testIf((await whyNoDiscovery()) === null);
 
-testWithDiscovery('the commands of the README connect a client to all members', async () => {
+testWithDiscovery('the commands of the manual connect a client to all members', async () => {
   const host = openClientHost(cluster);
   host.install(await etcdctl.install(), 'etcdctl');
-  const output = await host.run(recipeOf('Connect a client', 'README.md').blocks.join(''));
+  const recipe = recipeOf('Connect an application');
+  const output = await host.run(recipe.blockWith('--name shop\n') + recipe.blockWith('etcdctl put'));
   expect(output.match(/endpoint-\d\S+ is healthy/g)).toHaveLength(3);
   expect(output).toMatch(/^OK$/m);
   // client-certificate also prints a command.
