@@ -33,6 +33,14 @@ test('each section of the guarantees has a row', () => {
   expect(sections.filter((anchor) => !promises.includes(`guarantees.md#${anchor})`))).toEqual([]);
 });
 
+test('the guarantees begin with a table that leads to each of their sections', () => {
+  const guarantees = textOf('docs/guarantees.md');
+  const [, table = '', notes = ''] = guarantees.split('\n\n');
+  expect(table).toMatch(/^\| promise +\| number +\| main condition +\|/);
+  const sections = (guarantees.match(/^## .*/gm) ?? []).flatMap(anchorsIn);
+  expect(sections.filter((anchor) => !(table + notes).includes(`(#${anchor})`))).toEqual([]);
+});
+
 test.each(['Security', 'Other statements'])('the table "%s" says when each of its files runs', (heading) => {
   const proofs = readTable(heading).flatMap(([, cell = '', runs = '']) =>
     listNamedFiles(cell).map((file) => ({ file, runs })),
