@@ -8,6 +8,7 @@ import { clientPort } from '#model/dns/addresses.ts';
 import { endpointUrls } from '#model/dns/endpointNames.ts';
 import { metricsPort } from '#model/process/monitoring.ts';
 import { listPlatformEnds, preferredNode } from '#model/versions/platforms.ts';
+import { isPlainObject } from '../tasks/input/nesting.ts';
 import type { EtcdClusterProps } from './cdk/etcdClusterProps.ts';
 import { grantVolumeKey } from './cdk/members/volumeKey.ts';
 import { stackNames } from './cdk/names.ts';
@@ -20,7 +21,6 @@ import { refuseTokensAcrossRegions, withoutConstructs } from './cdk/settings/ref
 import { refusal } from './cdk/settings/settingFields.ts';
 import {
   type GivenSettings,
-  isPlainObject,
   parseSettings,
   returns,
   type Settings,

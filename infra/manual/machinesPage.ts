@@ -2,6 +2,7 @@
 import * as v from 'valibot';
 import { latestPatch } from '#model/versions/minors.ts';
 import type { MachineInput } from '../../tasks/input/machineInput.ts';
+import { mostLevels } from '../../tasks/input/nesting.ts';
 import { internalMachines, machineInputs } from '../../tasks/inputs.ts';
 import { stateNames } from '../../workflows/states/stateNames.ts';
 import { machineName } from '../cdk/names.ts';
@@ -26,7 +27,7 @@ Each operation is a state machine of Step Functions. A [command](commands.md) st
 
 const inputs = `## Inputs
 
-Each section below has an example input. An invalid input fails with \`InvalidInput\`, and changes nothing. \`Comment\` is ignored. Keys, prefixes and reasons are used exactly as typed. Other values can have quotes and blanks around them, and these forms:
+Each section below has an example input. An invalid input fails with \`InvalidInput\`, and changes nothing. An input can have at most ${mostLevels} levels of lists and objects. \`Comment\` is ignored. Keys, prefixes and reasons are used exactly as typed. Other values can have quotes and blanks around them, and these forms:
 
 | value | also accepted | refused |
 | --- | --- | --- |

@@ -1,4 +1,5 @@
 import { environment } from '../aws/environment.ts';
+import { checkNesting } from '../input/nesting.ts';
 import { isRefused } from './decide/certificateRefusal.ts';
 import { revokedKeyError } from './decide/revocation.ts';
 import { type ClientCertificateAnswer, signClient } from './signClient.ts';
@@ -13,6 +14,7 @@ export async function handler(
   event: { readonly key?: unknown; readonly gateway?: unknown; readonly renews?: unknown } | null,
   { invokedFunctionArn: askedBy }: { readonly invokedFunctionArn: string },
 ): Promise<ClientCertificateAnswer> {
+  checkNesting('the payload', event);
   const name = askedBy.split(':')[7];
   if (name === undefined) throw new Error('invoke the ARN that grantClientCertificate returns, which ends with a name');
   const days = Number(environment('CERTIFICATE_DAYS'));

@@ -12,6 +12,7 @@ import { environment } from '../aws/environment.ts';
 import { describeGroup } from '../aws/group.ts';
 import { findInstance } from '../aws/instances.ts';
 import { audit } from '../aws/record.ts';
+import { checkNesting } from '../input/nesting.ts';
 import { makeCertificate } from './certificate.ts';
 import { judgeCaller } from './decide/certificateCaller.ts';
 import { buildInstanceContents } from './decide/certificateContents.ts';
@@ -32,6 +33,7 @@ const mostRequestsPerHour = 60;
  * it, so the payload contains a proof of identity that STS verifies. A refused request changes nothing.
  */
 export async function handler(event: unknown): Promise<CertificateAnswer | CertificateRefusal> {
+  checkNesting('the payload', event);
   const request = judgeRequest(event, Date.now());
   if (isRefused(request)) return recordRefusal(request, 'unknown');
   const caller = await callerOf(request.identity, hash('sha256', signedKeys(request.keys)));

@@ -1,4 +1,5 @@
 /** The Lambda functions of the certificate signer. */
+import { checkNesting } from '../input/nesting.ts';
 import { dispatch, type TaskEvent } from '../steps/dispatch.ts';
 import type { ClientCertificateRequest, DismissalRequest } from './decide/clientCertificate.ts';
 import type { RevocationRequest } from './decide/revocation.ts';
@@ -15,6 +16,7 @@ export function signCertificates(
   event: ClientCertificateRequest | DismissalRequest | RevocationRequest | TaskEvent,
 ): Promise<unknown> {
   if ('task' in event) return dispatch({ readAuthorities, moveAuthority }, event);
+  checkNesting('the payload', event);
   if ('revokeClient' in event) return revokeClient(event);
   return 'dismissClient' in event ? dismissClient(event) : signClient(event);
 }

@@ -2,6 +2,7 @@
 import * as v from 'valibot';
 import { Fault } from '#model/reports/faults.ts';
 import { longestPauseSeconds } from '#model/versions/upgradeStep.ts';
+import { isTooDeep, tooDeep } from './nesting.ts';
 import { boolean, didYouMean, findNearest, formatValue, shorten } from './readers.ts';
 import { duration } from './timeReaders.ts';
 
@@ -108,6 +109,7 @@ export const parentField = 'AWS_STEP_FUNCTIONS_STARTED_BY_EXECUTION_ID';
 
 /** Returns the input's own fields. The AWS console fills every new input with a `Comment`. */
 function pickKnownFields(input: unknown, names: readonly string[]): Fields {
+  if (isTooDeep(input)) throw new InputFault('input', tooDeep);
   if (typeof input !== 'object' || input === null || Array.isArray(input))
     throw new InputFault('input', `is ${formatValue(input)}; allowed: a JSON object`);
   const bytes = new TextEncoder().encode(JSON.stringify(input)).length;

@@ -3,6 +3,7 @@ import { Fault } from '#model/reports/faults.ts';
 import { describeError } from '../../agent/host/errors.ts';
 import { namePassingError } from '../aws/passingErrors.ts';
 import { refuseStaleTask } from '../halts/checkRedrive.ts';
+import { checkNesting, mostLevelsInState } from '../input/nesting.ts';
 import type { Handler, Operation, operations, TaskName } from '../operations.ts';
 import type { TaskEvent } from '../sharedTasks.ts';
 
@@ -17,10 +18,12 @@ export type HandlersOf<Name extends Operation> = Handlers<keyof (typeof operatio
 
 /**
  * Runs the task that a state names, and writes one JSON line about the call to the function's log.
- * @throws Fault `InvalidInput` if the function has no such task, `Redriven`, `AwsUnavailable`, and every fault of the task itself
+ * @throws Fault `InvalidInput` if the function has no such task or the input is nested too deeply, `Redriven`, `AwsUnavailable`, and every fault of the task itself
  */
 export async function dispatch<Names extends TaskName>(handlers: Handlers<Names>, event: TaskEvent): Promise<unknown> {
   const { task, input, state, execution } = event;
+  // Before the log, which prints a part of the input.
+  checkNesting('input', input, mostLevelsInState);
   const began = performance.now();
   const log = (outcome: string) => {
     const ms = Math.round(performance.now() - began);

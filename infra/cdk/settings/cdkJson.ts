@@ -2,12 +2,13 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { Fault } from '#model/reports/faults.ts';
+import { isPlainObject } from '../../../tasks/input/nesting.ts';
 import { findNearest } from '../../../tasks/input/readers.ts';
 import { readSmallFile } from '../../package/smallFile.ts';
 import { formatAsJson, formatAsOptions } from './hints.ts';
 import { refuseAll } from './settingFields.ts';
 import { extendPath, type SettingPath, settingNames, splitKey, wordOf } from './settingPaths.ts';
-import { isPlainObject, settingsFromContext } from './settings.ts';
+import { settingsFromContext } from './settings.ts';
 
 type Values = Readonly<Record<string, unknown>>;
 

@@ -1,8 +1,9 @@
 /** Converts references to other constructs in the properties of the construct to the text of the settings. */
 import { Lazy, Token } from 'aws-cdk-lib';
 import { Construct } from 'constructs';
+import { isPlainObject } from '../../../tasks/input/nesting.ts';
 import { refusal } from './settingFields.ts';
-import { isPlainObject, type Settings } from './settings.ts';
+import type { Settings } from './settings.ts';
 
 /**
  * The settings that take a token, and the interfaces that they take instead, each with the attribute that is used.

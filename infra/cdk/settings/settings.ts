@@ -6,6 +6,7 @@
 import * as v from 'valibot';
 import { Fault } from '#model/reports/faults.ts';
 import { firstWithTls, getMinorFacts, servesTls } from '#model/versions/minors.ts';
+import { checkNesting, isPlainObject } from '../../../tasks/input/nesting.ts';
 import { findAdoptionProblems } from './adoptionSettings.ts';
 import { findContradictions, findCopyAtHome, findLoadBalancerProblems, findSubnetsAlone } from './contradictions.ts';
 import { findTakeoverProblems } from './disasterSettings.ts';
@@ -85,6 +86,7 @@ export function readFields(raw: unknown): Given {
 }
 
 function parseFields(raw: unknown): v.SafeParseResult<typeof schema> {
+  checkNesting('etcd-appliance', raw);
   return v.safeParse(schema, withoutUndefined(raw ?? {}), { abortPipeEarly: true });
 }
 
@@ -139,12 +141,6 @@ function withoutUndefined(value: unknown): unknown {
   return Object.fromEntries(present.map(([key, one]) => [key, withoutUndefined(one)]));
 }
 
-/** Returns whether the value is an object of no class. Jest gives each test its own `Object`, so the name is compared. */
-export function isPlainObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  if (typeof value !== 'object' || value === null) return false;
-  return (Object.getPrototypeOf(value)?.constructor?.name ?? 'Object') === 'Object';
-}
-
 function* findPlatformProblems({ architecture, etcdVersion, instanceType, tls }: Given): Generator<string> {
   if (architecture === 'arm64' && !getMinorFacts(etcdVersion).arm64)
     yield `architecture is arm64, but etcd ${etcdVersion} has no supported arm64 release; allowed: x86_64, or etcd 3.4 and later`;
@@ -175,10 +171,17 @@ function withValue(settings: Readonly<Record<string, unknown>>, path: string, va
   if (field === undefined) return { ...settings, [name]: fromText(value) };
   if (!isPlainObject(object)) throw refusal(`${path} cannot be set by itself; give the whole ${name} as JSON`);
   // The fields of such objects are text, or their readers accept text.
-  return { ...settings, [name]: { ...object, [field]: /^[[{]/.test(String(value)) ? fromText(value) : value } };
+  const isPlainText = typeof value === 'string' && !/^[[{]/.test(value);
+  return { ...settings, [name]: { ...object, [field]: isPlainText ? value : fromText(value) } };
 }
 
-function fromText(value: unknown): unknown {
+function fromText(given: unknown): unknown {
+  const value = parseIfJson(given);
+  checkNesting('etcd-appliance', value);
+  return value;
+}
+
+function parseIfJson(value: unknown): unknown {
   if (typeof value !== 'string' || !/^\s*(\d+$|true$|false$|\[|\{)/.test(value)) return value;
   try {
     return JSON.parse(value);

@@ -8,6 +8,7 @@
 import { randomUUID } from 'node:crypto';
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
+import { isTooDeep, tooDeep } from '../../../../tasks/input/nesting.ts';
 import { createdResources } from '../cloudformation/resources.ts';
 import { roleNameOf, sessionArn } from '../iam/access.ts';
 import { readInternetVariables } from '../internet.ts';
@@ -204,6 +205,7 @@ export function createLambda(
       },
       async Invoke({ FunctionName, Payload }: { FunctionName: string; Payload?: Uint8Array }) {
         const event = Payload === undefined ? {} : JSON.parse(Buffer.from(Payload).toString('utf8'));
+        if (isTooDeep(event)) throw new AwsError('InvalidRequestContentException', `The payload ${tooDeep}`);
         const { payload, functionError } = await invoke(FunctionName, event);
         return { StatusCode: 200, Payload: Buffer.from(JSON.stringify(payload)), FunctionError: functionError };
       },

@@ -3,12 +3,13 @@
  * Only after the commit it calls Lambda functions and starts nested executions. After a crash, `start` repeats the
  * calls that had no response.
  */
+import { checkNesting } from '../../../../tasks/input/nesting.ts';
 import { atomically } from '../wire/documents.ts';
 import type { Authorize, LocalContext } from '../wire/service.ts';
 import { advance, begin, endWait } from './advance.ts';
 import { childHandlers } from './branches.ts';
 import { runCall } from './calls.ts';
-import { runtimeError, StatesError } from './errors.ts';
+import { failureDetails, runtimeError, StatesError } from './errors.ts';
 import { type ExecutionRow, ExecutionStore } from './executionStore.ts';
 import { type Executor, executionArn, type InvokeLambda, type NewExecution } from './executor.ts';
 import type { Frame, TimerRow } from './frame.ts';
@@ -50,7 +51,11 @@ export class Engine implements Executor {
     this.#started = true;
     this.#timers.start();
     for (const arn of this.store.running()) {
-      for (const id of this.store.frameIds(arn)) this.#resume(arn, id);
+      this.#isolate(arn, () => {
+        // Release 2.0 has stored inputs of any depth.
+        checkNesting('the input', JSON.parse(this.store.get(arn)?.input ?? '{}'));
+        for (const id of this.store.frameIds(arn)) this.#resume(arn, id);
+      });
     }
   }
 
@@ -68,13 +73,10 @@ export class Engine implements Executor {
 
   /**
    * Runs `work` on a running execution in one transaction, then continues the execution. Returns undefined if it is not
-   * running.
+   * running, or if an exception has failed it.
    */
   transact<T>(arn: string, work: (run: Run) => T): T | undefined {
-    const execution = this.store.get(arn);
-    return execution?.status === 'RUNNING'
-      ? this.#commit(new Run(this.store, execution, childHandlers), work)
-      : undefined;
+    return this.#isolate(arn, () => this.#commitIfRunning(arn, work));
   }
 
   /** Runs `work` on a frame of an execution if it is still at this attempt. */
@@ -130,6 +132,39 @@ export class Engine implements Executor {
     this.#commit(new Run(this.store, execution, childHandlers), (run) => redrive(run, clientToken));
   }
 
+  /** Fails the execution if `work` throws. Timers and calls have no caller, so an exception would end the process. */
+  #isolate<T>(arn: string, work: () => T): T | undefined {
+    try {
+      return work();
+    } catch (error) {
+      this.#failAfterException(arn, error);
+      return undefined;
+    }
+  }
+
+  #failAfterException(arn: string, error: unknown): void {
+    this.log(`states: ${arn} fails after an exception: ${(error as Error).stack}`);
+    const details = failureDetails(runtimeError(`The local AWS cannot continue the execution: ${String(error)}`));
+    try {
+      this.#commitIfRunning(arn, (run) => {
+        run.event(null, 'ExecutionFailed', details, run.execution.lastEvent);
+        endAll(run);
+        // The data of a frame can be the cause, so none is kept for a redrive.
+        for (const frame of run.allFrames()) run.removeFrame(frame);
+        run.finish('FAILED', details);
+      });
+    } catch (another) {
+      this.log(`states: the failure of ${arn} was not stored: ${String(another)}`);
+    }
+  }
+
+  #commitIfRunning<T>(arn: string, work: (run: Run) => T): T | undefined {
+    const execution = this.store.get(arn);
+    return execution?.status === 'RUNNING'
+      ? this.#commit(new Run(this.store, execution, childHandlers), work)
+      : undefined;
+  }
+
   #commit<T>(run: Run, work: (run: Run) => T): T {
     this.#depth += 1;
     try {
@@ -182,7 +217,7 @@ export class Engine implements Executor {
   #call(arn: string, id: number, attempt: number): void {
     if (!this.#started) return;
     const call = runCall(this, arn, id, attempt)
-      .catch((error: unknown) => this.log(`states: a call of ${arn} failed: ${String(error)}`))
+      .catch((error: unknown) => this.#failAfterException(arn, error))
       .finally(() => this.#calls.delete(call));
     this.#calls.add(call);
   }

@@ -11,6 +11,7 @@
  */
 
 import type { SendTaskFailureInput, SendTaskHeartbeatInput, SendTaskSuccessInput } from '@aws-sdk/client-sfn';
+import { checkNesting, mostLevelsInState } from '../../../../tasks/input/nesting.ts';
 import { type Authorize, AwsError, type LocalContext, type Operation, type Service } from '../wire/service.ts';
 import { Engine } from './engine.ts';
 import { StatesError } from './errors.ts';
@@ -84,7 +85,9 @@ function tokenOperations(engine: Engine): Record<string, Operation> {
 function parseOutput(output: string): Json {
   if (exceedsDataLimit(output)) throw new AwsError('InvalidOutput', "Invalid Output: 'it is over 256 KiB'");
   try {
-    return JSON.parse(output) as Json;
+    const result = JSON.parse(output) as Json;
+    checkNesting('it', result, mostLevelsInState);
+    return result;
   } catch (error) {
     throw new AwsError('InvalidOutput', `Invalid Output: '${error instanceof Error ? error.message : String(error)}'`);
   }

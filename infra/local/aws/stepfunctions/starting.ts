@@ -1,4 +1,5 @@
 /** Implements StartExecution. A repeated start with the same name and input returns the same execution. */
+import { checkNesting } from '../../../../tasks/input/nesting.ts';
 import { AwsError } from '../wire/service.ts';
 import type { ExecutionRow } from './executionStore.ts';
 import { type Executor, executionArn } from './executor.ts';
@@ -28,7 +29,7 @@ function checkInput(input: string): void {
     );
   }
   try {
-    JSON.parse(input);
+    checkNesting('it', JSON.parse(input));
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
     throw new AwsError('InvalidExecutionInput', `Invalid State Machine Execution Input: '${reason}'`);

@@ -7,6 +7,7 @@ import { CloudWatchLogs, paginateFilterLogEvents } from '@aws-sdk/client-cloudwa
 import { IAM } from '@aws-sdk/client-iam';
 import { Lambda } from '@aws-sdk/client-lambda';
 import { expect, test } from '@jest/globals';
+import { nestedJson } from '../../../../nestedJson.ts';
 import { errorOf, eventually, whole } from '../testAws.ts';
 import { describeTargets, type Target } from './target.ts';
 
@@ -59,6 +60,12 @@ describeTargets('Lambda', (target, isMoto) => {
     expect((await invoke('long', 6_000_000)).functionError).toBeUndefined();
     expect((await invoke('long', 6_300_000)).payload.errorType).toBe('Function.ResponseSizeTooLarge');
     expect(await errorOf(invoke('long', 'x'.repeat(6_300_000)))).toBe('RequestTooLargeException');
+  });
+
+  test('refuses a payload that is nested too deeply', async () => {
+    create(target, 'flat', 'export const handler = async () => null');
+    const Payload = Buffer.from(nestedJson.lists(20_000));
+    expect(await errorOf(lambda().invoke({ FunctionName: 'flat', Payload }))).toBe('InvalidRequestContentException');
   });
 
   test('counts the memory of a child process, and the files in the temporary folder', async () => {
