@@ -19,7 +19,7 @@ import { type Outputs, output, useForTasks, withCluster } from '../shared/output
 import { isForPerson } from '../shared/terminal.ts';
 import { bytesText, countText } from '../shared/text.ts';
 import { describePut } from './text.ts';
-import { describeOrigin, listKeys, type Restored, restoreOutcome, restorePlan } from './view.ts';
+import { describeOrigin, listKeys, type Restored, restoreOutcome, restorePlan, timeBeforeWrites } from './view.ts';
 
 export function parse(args: readonly string[]): Invocation {
   const request = requestOf('restore', args);
@@ -64,8 +64,7 @@ async function restore(request: Request, outputs: Outputs, file: string | null):
 
 /** Returns a time whose state has no write of this execution. The clock of this machine may be wrong. */
 async function readTimeBefore({ execution }: Result): Promise<number> {
-  // A restore to a time is exact within a second.
-  return (await findExecution(new SFNClient({}), execution)).startedAtMs - 1_000;
+  return timeBeforeWrites((await findExecution(new SFNClient({}), execution)).startedAtMs);
 }
 
 function showFailure(request: Request, result: Result, mayHaveWritten: boolean): number {

@@ -19,6 +19,9 @@ export function describeOrigin({ at, deletedSince, deletedInRevision }: Restored
   return deletedSince === undefined ? `as of ${at}` : `deleted from ${deletedSince} to ${at}`;
 }
 
+/** Returns a time whose state has no write of an execution. A restore to a time is exact within a second. */
+export const timeBeforeWrites = (startedAtMs: number): number => startedAtMs - 1_000;
+
 /** @param beforeMs a time before the first write */
 export function restorePlan(planned: Restored, context: Context, beforeMs: number): Plan {
   const { cluster, input } = context;

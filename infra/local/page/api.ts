@@ -1,5 +1,6 @@
 /** The page's JSON API: one table of routes, which `GET /api` prints. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { addressAdvice } from './commands.ts';
 import type { EventStream } from './events.ts';
 import {
   execution,
@@ -185,7 +186,7 @@ export async function membersView(source: PageSource): Promise<MembersView> {
   const own = await source.members();
   const upkeep = withClientCuts(await source.upkeep(), own, source.links.all());
   const members = [...own, ...(upkeep.foreign ?? []).map(foreignView)];
-  return { cluster: source.cluster, health: clusterHealth(upkeep), upkeep, members };
+  return addressAdvice({ cluster: source.cluster, health: clusterHealth(upkeep), upkeep, members }, source);
 }
 
 function matched(route: Route, path: string): { route: Route; arn: string }[] {

@@ -2,9 +2,11 @@
 
 import type { HistoryEvent } from '@aws-sdk/client-sfn';
 import { listed } from '../../../tasks/aws/pages.ts';
-import { describeMissedKeys } from '../../../tasks/recovery/decide/keysSummary.ts';
+import { describeMissedKeys, summarizeKeys } from '../../../tasks/recovery/decide/keysSummary.ts';
+import type { KeysResult } from '../../../tasks/recovery/tasks.ts';
 import { lossStates, stateNames } from '../../../workflows/states/stateNames.ts';
 import { startedExecution } from '../../cli/executions/nested.ts';
+import { addressAdvice } from './commands.ts';
 import { parseDefinition } from './definition.ts';
 import { describeDryRun } from './dryRunPlan.ts';
 import { executionStatus } from './executionStatus.ts';
@@ -75,10 +77,19 @@ async function readSummary(
   if (known !== undefined) return known;
   const described = await source.call('DescribeExecution', { executionArn });
   const events = await historyOf(source, executionArn);
-  const read = summary(described, events);
+  const read = summaryForList(described, events);
   const awaitsTitle = status === 'RUNNING' && changesRegions(described) && describeLayouts(events) === null;
   if (read.status === status && !awaitsTitle) summaries.set(key, read);
   return read;
+}
+
+/** An execution whose data cannot be described must not hide the others. Its own view reports the error. */
+function summaryForList(execution: AwsExecution, events: readonly HistoryEvent[]): ExecutionSummary {
+  try {
+    return summary(execution, events);
+  } catch {
+    return summary({ ...execution, input: undefined, output: undefined }, []);
+  }
 }
 
 const changesRegions = ({ stateMachineArn = '' }: AwsExecution): boolean =>
@@ -101,11 +112,10 @@ interface AwsExecution {
 
 function summary(execution: AwsExecution, events: readonly HistoryEvent[]): ExecutionSummary {
   const { input = '{}', output } = execution;
-  const missed = hasRestoredKeys(execution) && output !== undefined ? describeMissedKeys(parseFields(output)) : null;
   const request = describeInput(execution.stateMachineArn ?? '', input);
   const layouts = changesRegions(execution) ? describeLayouts(events) : null;
   return {
-    ...(missed !== null && { missed }),
+    ...(hasRestoredKeys(execution) && output !== undefined && judgeKeys(parseFields(output))),
     executionArn: execution.executionArn ?? '',
     stateMachineArn: execution.stateMachineArn ?? '',
     name: execution.name ?? '',
@@ -116,6 +126,14 @@ function summary(execution: AwsExecution, events: readonly HistoryEvent[]): Exec
     startDate: execution.startDate?.toISOString() ?? null,
     stopDate: execution.stopDate?.toISOString() ?? null,
   };
+}
+
+function judgeKeys(result: KeysResult): Pick<ExecutionSummary, 'missed' | 'onlyRead'> {
+  const missed = describeMissedKeys(result);
+  if (missed !== null) return { missed };
+  if (result.put !== undefined) return {};
+  const advice = result.keys === undefined ? '' : ' To write the keys, add "put": true.';
+  return { onlyRead: `No key was restored. ${summarizeKeys(result).summary}${advice}` };
 }
 
 function describeEnd(
@@ -145,14 +163,14 @@ export async function execution(source: PageSource, executionArn: string): Promi
     input: described.input ?? null,
     output: described.output ?? null,
     error: described.error ?? null,
-    cause: described.cause ?? null,
+    cause: addressAdvice(described.cause ?? null, source),
     isRedrivable: described.redriveStatus === 'REDRIVABLE',
     // The history has no other event until that execution ends.
     nested: events.slice(-1).map(startedExecution)[0] ?? null,
     endedIn: ['RUNNING', 'SUCCEEDED'].includes(summarized.status) ? null : findUnfinishedStep(events),
     redrives: countRedrives(events),
     hasLostInstance: hasLostInstance(events),
-    plan: summarized.isDryRun ? describePlan(source.cluster, described) : null,
+    plan: summarized.isDryRun ? describePlan(source, described) : null,
     states: states.map((one) => (end && one.name === stateNames.clusterUpgraded ? { ...one, label: end } : one)),
   };
 }
@@ -171,13 +189,14 @@ function findUnfinishedStep(events: readonly HistoryEvent[]): string | null {
   return started === undefined || isOver ? null : startedExecution(started);
 }
 
-function describePlan(cluster: string, described: StatesCalls['DescribeExecution']['output']): PlanView | null {
-  const { stateMachineArn = '', input = '{}', output } = described;
+function describePlan(source: PageSource, described: StatesCalls['DescribeExecution']['output']): PlanView | null {
+  const { stateMachineArn = '', input = '{}', output, startDate } = described;
   if (output === undefined) return null;
   const request = readRequest(stateMachineArn, parseFields(input));
   // The commands leave `to` out if they continue an upgrade.
   const given = { ...request, to: request.to || undefined };
-  return describeDryRun(shortName(stateMachineArn), cluster, given, JSON.parse(output));
+  const machine = shortName(stateMachineArn);
+  return describeDryRun({ machine, input: given, output: JSON.parse(output), startedAtMs: Number(startDate) }, source);
 }
 
 export async function steps(source: PageSource, executionArn: string): Promise<readonly StepView[]> {

@@ -2,6 +2,7 @@
 
 import { repeatsFailedStep } from '../../../tasks/advice/decide/wayOut.ts';
 import { canResumeByRedrive } from '../../../tasks/executions/decide/redriveRules.ts';
+import { formatCommand, type Located } from './commands.ts';
 import type { ExecutionView, UpkeepView } from './views.ts';
 
 export type HeldLock = NonNullable<NonNullable<UpkeepView['lock']>['held']>;
@@ -9,13 +10,6 @@ export type HeldLock = NonNullable<NonNullable<UpkeepView['lock']>['held']>;
 /** Returns whether the execution that holds the lock is known to have ended. */
 export function isKept(held: HeldLock | null | undefined): held is HeldLock & { readonly status: string } {
   return held?.status != null && !['RUNNING', 'PENDING_REDRIVE'].includes(held.status);
-}
-
-export type Located = Pick<UpkeepView, 'locationOptions'>;
-
-/** Returns a command for this cluster. It works in a clone and with the installed package, which has no scripts. */
-export function formatCommand(command: 'status' | 'unlock', { locationOptions = '' }: Located): string {
-  return `npx etcd-appliance ${command} ${locationOptions}`.trimEnd();
 }
 
 /** Returns what the operator does with the list of the ways out, as sentences without the last full stop. */

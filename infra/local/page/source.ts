@@ -1,6 +1,7 @@
 /** The data source of the page: the local AWS, or a scripted execution in a test. */
 import type * as sfn from '@aws-sdk/client-sfn';
 import type { Links } from '../links/index.ts';
+import type { Located } from './commands.ts';
 import type { MemberView, UpkeepView } from './views.ts';
 
 type Answer<Output> = Omit<Output, '$metadata'>;
@@ -28,7 +29,7 @@ export interface Change {
   readonly id: string;
 }
 
-export interface PageSource {
+export interface PageSource extends Located {
   /** The cluster's name. */
   readonly cluster: string;
   /** Calls the Step Functions API. Throws exceptions of the API, which differ by `name`. */

@@ -24,7 +24,6 @@ import { listed } from '../../../tasks/aws/pages.ts';
 import { readMembershipTurn, readTiming } from '../../../tasks/aws/record.ts';
 import { describeArchive } from '../../cli/backups/objects.ts';
 import { backupsText } from '../../cli/backups/text.ts';
-import { defaultDataFolder, locationArguments } from '../../cli/shared/clusterLocation.ts';
 import { useLocalAws } from '../../cli/shared/outputs.ts';
 import { shellWords } from '../../cli/shared/text.ts';
 import type { StatusFacts } from '../../cli/status/facts.ts';
@@ -55,15 +54,15 @@ const usualDeadlineMs = 2000;
 const statusBytes = 1 << 20;
 
 interface SourceOptions {
-  /** The data folder, as the operator has typed it. */
+  /** The data folder, as an absolute path: the operator pastes commands into a shell with any working directory. */
   readonly data?: string;
   readonly statusDeadlineMs?: number;
 }
 
 export function sourceOfLocalAws(localAws: WatchedAws, options: SourceOptions = {}): PageSource {
-  const { data = defaultDataFolder, statusDeadlineMs = usualDeadlineMs } = options;
-  const locationOptions = shellWords(locationArguments({ data }));
-  const location = locationOptions === '' ? {} : { locationOptions };
+  const { data, statusDeadlineMs = usualDeadlineMs } = options;
+  // Also for the default folder, because ETCD_APPLIANCE_STACK in that shell can choose a cluster on AWS.
+  const location = data === undefined ? {} : { locationOptions: shellWords(['--data', data]) };
   const { endpoint, credentials, context } = localAws;
   const config = { endpoint, credentials, region: context.region, maxAttempts: 1 };
   const client = new SFNClient(config);
@@ -89,6 +88,7 @@ export function sourceOfLocalAws(localAws: WatchedAws, options: SourceOptions = 
     get cluster() {
       return cluster;
     },
+    ...location,
     links: localAws.links,
     async call(operation, input) {
       if (isHomeAway()) throw new Refused(502, null, `The state machines are in ${context.region}, which is away.`);

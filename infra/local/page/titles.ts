@@ -48,7 +48,7 @@ export function describeInput(
   const given = parseFields(input);
   const request = readRequest(machine, given);
   const isDryRun = request.dryRun === true;
-  const what = describeRequest(machine, request);
+  const what = readsOnly(machine, given) ? 'Read keys from the archive' : describeRequest(machine, request);
   const parent = given[parentField];
   return {
     title: isDryRun ? `Dry run: ${what.charAt(0).toLowerCase()}${what.slice(1)}` : what,
@@ -56,6 +56,13 @@ export function describeInput(
     ...(given.scheduled === true && { isScheduled: true }),
     parent: typeof parent === 'string' ? parent : null,
   };
+}
+
+/** Returns whether RestoreKeys neither writes keys nor plans to. */
+export function readsOnly(machine: string, given: Fields): boolean {
+  if (shortName(machine) !== 'RestoreKeys') return false;
+  const { put, dryRun } = readRequest(machine, given);
+  return !put && !dryRun;
 }
 
 function describeRequest(machine: string, { action, to, hop, failure }: Fields): string {

@@ -91,7 +91,8 @@ export function exampleInput(machine: string, cluster: string): string {
   return JSON.stringify('cluster' in example ? { ...example, cluster } : example, null, 2);
 }
 
-export const hasDryRun = (machine: string): boolean => 'dryRun' in exampleOf(machine);
+export const hasDryRun = (machine: string): boolean =>
+  'dryRun' in (rowOf<MachineInput>(machineInputs, machine)?.fields() ?? {});
 
 /** Returns the name of the state machine that starts this one, or null if operators start it. */
 export function startedBy(machine: string): string | null {

@@ -111,6 +111,8 @@ export interface ExecutionSummary {
   readonly status: string;
   /** What a restore of keys has left undone although it has succeeded, in the words of its command. */
   readonly missed?: string;
+  /** What RestoreKeys has done, if it was not asked to write to the cluster. */
+  readonly onlyRead?: string;
   /** How an upgrade has ended, such as `Cluster rolled back`. Its last state has one name for all directions. */
   readonly result?: string;
   /** The state in which it has ended. Absent while it runs. */
@@ -177,7 +179,7 @@ export interface UpkeepView extends Pick<Service, 'serves' | 'voters'> {
   /** Those of `etcd-appliance status`, the most urgent first. */
   readonly problems: readonly Problem[];
   readonly warnings?: readonly Warning[];
-  /** The options with which a command finds this cluster, such as `--data .local/regions`. Absent: it needs none. */
+  /** The options with which a command finds this cluster, such as `--data /srv/cluster`. */
   readonly locationOptions?: string;
   /** The home region, if it has been taken away. `status` cannot be read then. */
   readonly awayHome?: string;

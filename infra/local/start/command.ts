@@ -104,7 +104,7 @@ async function startCluster(folder: string, choice: Choice, options: StartOption
   // Registered before it has opened: opening restarts the processes of the last run.
   opened.push(() => opening.then((localAws) => localAws.close()).catch(() => undefined));
   const localAws = await opening;
-  const source = sourceOfLocalAws(localAws, { data: options.data });
+  const source = sourceOfLocalAws(localAws, { data: folder });
   const openPage = (port: number) => startPage({ host: '127.0.0.1', port, source, log: localAws.context.log });
   const page = await (options.port === undefined
     ? onFreePort(8080, openPage)

@@ -4,7 +4,8 @@ import { describeHeldLock } from '../../../../tasks/advice/decide/haltSummary.ts
 import type { WayOut } from '../../../../tasks/advice/decide/wayOut.ts';
 import { nameAlarms } from '../../../../tasks/cluster/decide/alarmStates.ts';
 import { canResumeByRedrive } from '../../../../tasks/executions/decide/redriveRules.ts';
-import { formatCommand, type HeldLock, introduceWaysOut, isKept } from '../heldLock.ts';
+import { formatCommand } from '../commands.ts';
+import { type HeldLock, introduceWaysOut, isKept } from '../heldLock.ts';
 import { shortName } from '../titles.ts';
 import type { Answer, ExecutionSummary, MembersView, UpkeepView } from '../views.ts';
 import { findLatest } from './shown.ts';

@@ -1,15 +1,17 @@
-/** The form of one state machine. If that has a dry run, Start appears only below the plan of the same input. */
+/** The form of one state machine. If its input can change the cluster, Start appears only below the plan of the same input. */
 
 import { useState } from 'preact/hooks';
 import { formatInput } from '../../../../tasks/advice/decide/wayOut.ts';
+import { isTooDeep } from '../../../../tasks/input/nesting.ts';
 import { dryRunPrefix } from '../../../cli/executions/names.ts';
-import { parseFields } from '../titles.ts';
+import { parseFields, readsOnly } from '../titles.ts';
 import { hasDryRun, validateStart } from '../validate.ts';
 import type { ExecutionView } from '../views.ts';
 import { ApiError, executionPath, getJson, postJson } from './api.ts';
 import { Button, CopyButton } from './button.tsx';
 import { useLoaded } from './loaded.ts';
 import { Plan } from './plan.tsx';
+import { inputToPlan, inputToStart } from './plannedInput.ts';
 import type { Input, mainOperations, Surroundings } from './startFields.tsx';
 import { Sentence, Text } from './text.tsx';
 import { statusLine } from './words.ts';
@@ -31,16 +33,24 @@ interface Fault {
   readonly message: string;
 }
 
+interface DryRun {
+  /** What the form contained. */
+  readonly text: string;
+  readonly input: Input;
+  readonly arn: string;
+}
+
 export function StartForm({ stateMachineArn, firstInput, Fields, isFinal, surroundings, version, started }: Props) {
   const [text, setText] = useState(firstInput);
   const [name, setName] = useState('');
   const [fault, setFault] = useState<Fault | null>(null);
-  const [dryRun, setDryRun] = useState<{ readonly text: string; readonly arn: string } | null>(null);
+  const [dryRun, setDryRun] = useState<DryRun | null>(null);
   const input = parseInput(text);
   const planPath = dryRun?.text === text ? executionPath(dryRun.arn) : null;
   const planned = useLoaded(planPath, version, getJson<ExecutionView>).value;
   const hasPlan = planned?.status === 'SUCCEEDED' && !(planned.plan && 'result' in planned.plan);
-  const needsPlan = hasDryRun(stateMachineArn);
+  const isRead = input !== null && readsOnly(stateMachineArn, input);
+  const needsPlan = hasDryRun(stateMachineArn) && !isRead;
 
   /** @returns the ARN of the execution, or null after a fault */
   async function send(fields: { readonly input: string; readonly name: string }): Promise<string | null> {
@@ -56,12 +66,14 @@ export function StartForm({ stateMachineArn, firstInput, Fields, isFinal, surrou
     }
   }
   async function plan(): Promise<void> {
-    const asDryRun = input === null ? text : JSON.stringify({ ...input, dryRun: true });
+    const toPlan = input && inputToPlan(stateMachineArn, input, Date.now());
+    const asDryRun = toPlan === null ? text : JSON.stringify({ ...toPlan, dryRun: true });
     const arn = await send({ input: asDryRun, name: `${dryRunPrefix}${crypto.randomUUID()}` });
-    setDryRun(arn === null ? null : { text, arn });
+    setDryRun(arn === null || toPlan === null ? null : { text, input: toPlan, arn });
   }
   async function start(): Promise<void> {
-    const arn = await send({ input: text, name });
+    const asPlanned = hasPlan && dryRun ? inputToStart(stateMachineArn, dryRun.input, planned.output) : null;
+    const arn = await send({ input: asPlanned === null ? text : JSON.stringify(asPlanned), name });
     if (arn !== null) started(arn);
   }
   const describe = (field: string) => ({
@@ -96,6 +108,7 @@ export function StartForm({ stateMachineArn, firstInput, Fields, isFinal, surrou
           <input {...describe('name')} value={name} onInput={({ currentTarget }) => setName(currentTarget.value)} />
         </label>
       </div>
+      {isRead && <p class="quiet">This input only reads the archive. Keys return to the cluster with "put": true.</p>}
       <p class="fault" id="start-fault" role="alert">
         {fault && `${fault.field?.replace(/^input\./, '').concat(' ') ?? ''}${fault.message}`}
       </p>
@@ -121,7 +134,13 @@ export function StartForm({ stateMachineArn, firstInput, Fields, isFinal, surrou
 
 function Planned({ view }: { view: ExecutionView | null }) {
   if (view === null || view.status === 'RUNNING') return <p class="quiet">A dry run makes the plan…</p>;
-  if (view.plan) return <Plan plan={view.plan} />;
+  if (view.plan)
+    return (
+      <>
+        {view.missed && <p class="notice">{view.missed}</p>}
+        <Plan plan={view.plan} />
+      </>
+    );
   if (view.status === 'SUCCEEDED') return <Text title="Result of the dry run" json={view.output} />;
   return (
     <p class="notice">
@@ -130,10 +149,11 @@ function Planned({ view }: { view: ExecutionView | null }) {
   );
 }
 
-/** Returns null unless the text is a JSON object. */
+/** Returns null unless the text is a JSON object within the limit on nesting. */
 function parseInput(text: string): Input | null {
   try {
-    return text.trimStart().startsWith('{') ? parseFields(text) : null;
+    const input = text.trimStart().startsWith('{') ? parseFields(text) : null;
+    return isTooDeep(input) ? null : input;
   } catch {
     return null;
   }

@@ -1,7 +1,7 @@
 /** The ways out. A button only opens the form, so that the operator reads the plan before the start. */
 
 import { isUnlock, type WayOut } from '../../../../tasks/advice/decide/wayOut.ts';
-import { formatCommand } from '../heldLock.ts';
+import { formatCommand } from '../commands.ts';
 import type { UpkeepView } from '../views.ts';
 import { Button, CopyButton } from './button.tsx';
 import type { Wish } from './start.tsx';

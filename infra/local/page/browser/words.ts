@@ -1,10 +1,12 @@
 /** Words for statuses and times, so that the page never relies on colour alone. Pure. */
 
 import { splitSummary, withoutLockAdvice } from '../../../../tasks/executions/decide/explainError.ts';
+import { isTooDeep } from '../../../../tasks/input/nesting.ts';
 import { stateNames } from '../../../../workflows/states/stateNames.ts';
 import { durationText } from '../../../cli/shared/text.ts';
+import { formatCommand, type Located } from '../commands.ts';
 import { executionStatus } from '../executionStatus.ts';
-import { formatCommand, type HeldLock, isKept, type Located } from '../heldLock.ts';
+import { type HeldLock, isKept } from '../heldLock.ts';
 import type { ExecutionSummary, ExecutionView, MemberView, StateProgress, StateStatus, UpkeepView } from '../views.ts';
 
 export const stateMarks: Readonly<Record<StateStatus, string>> = {
@@ -26,11 +28,12 @@ export const stateWords: Readonly<Record<StateStatus, string>> = {
 };
 
 /** Returns the colour and the word for an execution. */
-export function markOf({ status, isDryRun, missed, isRefused, parent, result }: ExecutionSummary): {
+export function markOf({ status, isDryRun, missed, onlyRead, isRefused, parent, result }: ExecutionSummary): {
   readonly status: StateStatus;
   readonly word: string;
 } {
   if (missed !== undefined) return { status: 'failed', word: 'Incomplete' };
+  if (onlyRead !== undefined) return { status: 'waiting', word: 'Only read' };
   if (isRefused) return { status: 'aborted', word: parent === null ? 'Refused' : 'Skipped' };
   if (result !== undefined) return { status: result.startsWith('Nothing') ? 'waiting' : 'succeeded', word: result };
   if (isDryRun && status === 'SUCCEEDED') return { status: 'waiting', word: 'Planned' };
@@ -67,6 +70,7 @@ export function statusLine(view: ExecutionView): string {
   if (executionStatus(status) === 'running') return describePlace(view);
   const took = startDate && stopDate ? ` after ${durationText(Date.parse(stopDate) - Date.parse(startDate))}` : '';
   if (view.missed !== undefined) return view.missed;
+  if (view.onlyRead !== undefined) return view.onlyRead;
   if (status === 'SUCCEEDED') return isDryRun ? 'Dry run: nothing was changed' : `${describeSuccess(view)}${took}`;
   const { summary, details } = splitSummary(cause ?? '');
   if (view.isRefused) return `Refused: ${details}`;
@@ -121,10 +125,11 @@ export function dateTimeOf(iso: string | null): string {
   return iso === null ? '–' : `${new Date(iso).toISOString().slice(0, 10)} ${timeOf(iso)}`;
 }
 
-/** Formats JSON text. Returns other text unchanged. */
+/** Formats JSON text. Returns other text unchanged, and also deep JSON, whose indentation takes quadratic space. */
 export function pretty(text: string): string {
   try {
-    return JSON.stringify(JSON.parse(text), null, 2);
+    const value: unknown = JSON.parse(text);
+    return isTooDeep(value) ? text : JSON.stringify(value, null, 2);
   } catch {
     return text;
   }
@@ -169,4 +174,4 @@ export function executionNamed(holder: string): string {
 
 /** Names such as `etcd` and `i-0abc` keep their spelling. */
 export const capitalized = (text: string): string =>
-  text.replace(/^(?!etcd\b)[a-z](?=[a-z]*(?:[ ,]|$))/, (first) => first.toUpperCase());
+  text.replace(/^(?!(?:etcd|npx)\b)[a-z](?=[a-z]*(?:[ ,]|$))/, (first) => first.toUpperCase());

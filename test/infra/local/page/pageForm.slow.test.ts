@@ -2,6 +2,7 @@
 import { expect } from '@jest/globals';
 import type { Page } from 'playwright-core';
 import { parentField } from '../../../../tasks/input/machineInput.ts';
+import { nestedJson } from '../../../nestedJson.ts';
 import { half } from './bootstrap.ts';
 import { describeInChromium } from './chromium.ts';
 import { button, expectAnswers, pressByKeyboard, tabTo } from './questions.ts';
@@ -12,10 +13,14 @@ const listInputs = ({ calls }: Rehearsal, operation: string) =>
 const readInput = async (page: Page) => JSON.parse(await page.getByLabel('(JSON)').inputValue());
 
 /** Ends the dry run that the page has started. Without an output, the page shows no plan, but goes on. */
-async function endDryRun(page: Page, rehearsal: Rehearsal): Promise<void> {
+async function endDryRun(page: Page, rehearsal: Rehearsal, output?: object): Promise<void> {
   await page.getByText('A dry run makes the plan').waitFor();
   const { stateMachineArn = '', name } = listInputs(rehearsal, 'StartExecution').at(-1) ?? {};
-  rehearsal.end(`${stateMachineArn.replace('stateMachine', 'execution')}:${name}`, 'SUCCEEDED', {});
+  rehearsal.end(
+    `${stateMachineArn.replace('stateMachine', 'execution')}:${name}`,
+    'SUCCEEDED',
+    output ? { output: JSON.stringify(output) } : {},
+  );
 }
 
 describeInChromium('an operator on the page', (see) => {
@@ -87,6 +92,39 @@ describeInChromium('an operator on the page', (see) => {
     },
     { regions: ['us-east-1', 'us-west-2'] },
   );
+
+  see('writes keys only after their plan, and from the state of that plan', async ({ page, rehearsal }) => {
+    await button(page, 'New operation').click();
+    await page.getByLabel('Other operations').selectOption('RestoreKeys');
+    const input = page.getByLabel('(JSON)');
+    for (const [fields, starts] of [
+      [{ snapshot: true }, 1],
+      [{ prefix: '/', put: 'true' }, 0],
+      [{ prefix: '/' }, 1],
+      [{ deletedInRevision: 7, put: true }, 0],
+      [{ prefix: '/', to: '10m ago', put: true }, 0],
+    ] as const) {
+      await input.fill(JSON.stringify(fields));
+      expect([fields, await button(page, 'Start').count()]).toEqual([fields, starts]);
+    }
+    await button(page, 'Show the plan').click();
+    const put = { dryRun: true, written: 0, skipped: 0, created: 0, overwritten: 2 };
+    await endDryRun(page, rehearsal, { keys: 2, at: '2026-12-17T10:00:00.000Z', put });
+    await page.getByText('2 keys would be overwritten').waitFor();
+    await button(page, 'Start').click();
+    await button(page, 'Stop…').waitFor();
+    const [planned, started] = listInputs(rehearsal, 'StartExecution').map((one) => JSON.parse(one.input ?? ''));
+    expect(started).toEqual({ prefix: '/', to: expect.stringMatching(/Z$/), put: true });
+    expect(planned).toEqual({ ...started, dryRun: true });
+  });
+
+  see('is told the limit of a deeply nested input', async ({ page, faults }) => {
+    await button(page, 'Replace instances…').click();
+    await page.getByLabel('(JSON)').fill(`{"reason": ${nestedJson.lists(20_000)}}`);
+    await button(page, 'Show the plan').click();
+    await page.getByText(/^input is nested too deeply/).waitFor();
+    expect(faults).toEqual([]);
+  });
 
   see('stops the upgrade and not its hop, and redrives it while it holds the lock', async (stage) => {
     const { page, rehearsal, node, stateIs } = stage;

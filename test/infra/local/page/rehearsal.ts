@@ -21,6 +21,8 @@ const machines = [
   'RollingUpgrade',
   'UpgradeHop',
   'MultiregionMigration',
+  'RestoreKeys',
+  'RecoverCluster',
 ] as const;
 
 /** A small ClusterBootstrap with every kind of state that the page draws. */

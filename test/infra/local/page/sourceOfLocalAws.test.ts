@@ -6,7 +6,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { afterEach, expect, test } from '@jest/globals';
 import type { Description } from '../../../../agent/protocol.ts';
 import { createLinks } from '../../../../infra/local/links/index.ts';
-import { formatCommand } from '../../../../infra/local/page/heldLock.ts';
+import { formatCommand } from '../../../../infra/local/page/commands.ts';
 import type { InstanceFacts } from '../../../../infra/local/page/members.ts';
 import type { Change } from '../../../../infra/local/page/source.ts';
 import { sourceOfLocalAws } from '../../../../infra/local/page/sourceOfLocalAws.ts';
