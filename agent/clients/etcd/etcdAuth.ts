@@ -5,7 +5,7 @@
 
 import { randomBytes } from 'node:crypto';
 import { type DeclaredUsers, root } from '#model/users/declaredUsers.ts';
-import type { DisableCount } from '#model/users/distrust.ts';
+import type { AppliedCounts } from '#model/users/distrust.ts';
 import { hasName } from '#model/users/lookups.ts';
 import {
   type EtcdUsers,
@@ -36,7 +36,7 @@ export interface EtcdAuth {
   /** Returns null if the user does not exist. */
   rolesOf(user: string): Promise<readonly string[] | null>;
   /** Returns null if the member does not report it. */
-  countDisables(): Promise<DisableCount | null>;
+  countApplied(): Promise<AppliedCounts | null>;
   /** Needs auth to be on. Throws if etcd neither accepts nor rejects the password. */
   accepts(user: string, password: string): Promise<boolean>;
   /** @param passwords by gateway user */
@@ -49,6 +49,13 @@ const timeoutMs = 8_000;
 const metricsTimeoutMs = 1_000;
 /** etcd commits concurrent requests with one write to its disk. */
 const readsAtOnce = 16;
+const withdrawingRequests = [
+  'AuthUserDelete',
+  'AuthUserChangePassword',
+  'AuthUserRevokeRole',
+  'AuthRoleDelete',
+  'AuthRoleRevokePermission',
+];
 
 export function createEtcdAuth(target: Pick<EtcdCall, 'address' | 'version' | 'credentials'>): EtcdAuth {
   async function call<Answer>(method: string, body: object = {}): Promise<Partial<Answer>> {
@@ -113,15 +120,17 @@ export function createEtcdAuth(target: Pick<EtcdCall, 'address' | 'version' | 'c
       readRoles(user).catch((error: Error) =>
         /user name not found/.test(error.message) ? null : Promise.reject(error),
       ),
-    async countDisables() {
+    async countApplied() {
       const metrics = await readMetricsPage(target.address, metricsTimeoutMs);
       const run = ['process_start_time_seconds', 'etcd_server_leader_changes_seen_total'].map((name) =>
         parseMetric(metrics, name),
       );
-      // The agent has just listed the roles. A release that does not count that may not count the other request either.
+      // The agent has just listed the roles. A release that does not count that may not count the other requests either.
       if (run.some(Number.isNaN) || Number.isNaN(parseMetric(metrics, buildAppliedPattern('AuthRoleList'))))
         return null;
-      return { run: run.join(), count: parseMetric(metrics, buildAppliedPattern('AuthDisable')) || 0 };
+      const count = (request: string) => parseMetric(metrics, buildAppliedPattern(request)) || 0;
+      const withdrawals = withdrawingRequests.reduce((sum, request) => sum + count(request), 0);
+      return { run: run.join(), disables: count('AuthDisable'), withdrawals };
     },
     accepts: (user, password) =>
       authenticate(target, user, password).then(

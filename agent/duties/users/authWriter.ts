@@ -88,6 +88,6 @@ export function createAuthWriter(
 }
 
 /** The table stores no field that is undefined. */
-function asStored(state: AuthState): unknown {
+export function asStored(state: object): unknown {
   return JSON.parse(JSON.stringify(state));
 }

@@ -5,13 +5,14 @@ import type { AuthState, Distrust } from '#model/users/authRecord.ts';
 import { findDeclaration } from '#model/users/declaredUsers.ts';
 import { selectGrantable, withAcceptance, withNote } from '#model/users/differences.ts';
 import {
+  type AppliedCounts,
   type CurrentUsers,
   chooseStrongerDistrust,
-  countDisablesBetween,
-  type DisableCount,
+  countBetween,
   findDistrust,
 } from '#model/users/distrust.ts';
 import { hasName } from '#model/users/lookups.ts';
+import { listLostReaders, mayHideWithdrawal } from '#model/users/lostReaders.ts';
 import { endsLogin, type UserSettings } from '#model/users/openAccess.ts';
 import { toGrant } from '#model/users/suspension.ts';
 import { planPasswordChanges, planUndoChanges } from '#model/users/undoChanges.ts';
@@ -31,7 +32,7 @@ import type { AuthWriter, UsersContext } from './authWriter.ts';
 
 interface Reading extends AuthStatus {
   readonly facts: UserFacts;
-  readonly disables: DisableCount | null;
+  readonly counts: AppliedCounts | null;
 }
 
 /** What an agent keeps between its checks, while it stays the leader's. */
@@ -40,13 +41,15 @@ export interface UserMemory {
   last?: { readonly key: string; readonly reading: Reading };
   /** The reading that the record notes. */
   noted?: Reading;
+  /** The first of the reads that have failed since the last whole one, on the monotonic clock. */
+  unreadSinceMs?: number | undefined;
 }
 
 export interface CheckParts {
   readonly context: UsersContext;
   readonly etcd: EtcdAuth;
   readonly writer: AuthWriter;
-  readonly access: Pick<AccessWriter, 'noteExcess'>;
+  readonly access: Pick<AccessWriter, 'noteExcess' | 'noteLoss' | 'noteLossByHand'>;
   readonly settings: UserSettings;
   /** By gateway user. */
   readonly passwords: ReadonlyMap<string, string>;
@@ -73,6 +76,8 @@ export interface UserCheck {
 /** Undoing, matching, and granting the noted roles of a user that was added again each take a pass and a read. */
 const mostPasses = 10;
 const watchAuthEveryMs = 1_000;
+/** A single change can spoil one read, but not all those of a minute. */
+const longestUnreadMs = 60_000;
 
 export function createUserCheck({
   context,
@@ -108,15 +113,17 @@ export function createUserCheck({
     const status = await etcd.status();
     const key = JSON.stringify([status, declared, auth, keepsNotes(status), restore, [...passwords]]);
     if (memory.last?.key === key) return memory.last.reading;
+    memory.unreadSinceMs ??= context.clock.monotonicMs();
     const checkpoint = status.enabled && auth === true ? createAuthWatch(checkTime) : checkTime;
     const users = await (keepsNotes(status) ? etcd.readAllUsers(checkpoint) : etcd.readUsers(declared));
     const states = new Map<string, PasswordState>();
     for (const [user, password] of passwords) states.set(user, await testPassword(etcd, status, user, password));
     const mayBeNoted = status.enabled && keepsNotes(status);
-    const disables = mayBeNoted ? await etcd.countDisables() : null;
+    const counts = mayBeNoted ? await etcd.countApplied() : null;
     if (mayBeNoted && (await etcd.status()).revision !== status.revision) return null;
+    memory.unreadSinceMs = undefined;
     const facts = { declared, needsRoot: auth === true, etcd: users, passwords: states };
-    memory.last = { key, reading: { ...status, facts, disables } };
+    memory.last = { key, reading: { ...status, facts, counts } };
     return memory.last.reading;
   }
 
@@ -132,17 +139,22 @@ export function createUserCheck({
     return memory.noted === reading && noted?.revision === reading.revision && distrust === undefined && !accepted;
   }
 
+  /** Returns the counts at the record's note; null: unknown. */
+  function getNotedCounts(): AppliedCounts | null {
+    return memory.noted?.revision === state().noted?.revision ? (memory.noted?.counts ?? null) : null;
+  }
+
   /** Records whether the changes that this check has not made are the operator's. */
   async function judge(reading: Reading): Promise<void> {
     if (isNoted(reading)) return;
     const { noted, distrust, accepted } = state();
     if (!reading.enabled) return save({ ...state(), distrust: 'wasOff', accepted: undefined });
     if (noted === undefined) return judgeFirst(reading);
-    const counted = memory.noted?.revision === noted.revision ? memory.noted.disables : null;
-    const found = chooseStrongerDistrust(
-      distrust,
-      findDistrust(noted, toCurrentUsers(reading), countDisablesBetween(counted, reading.disables)),
-    );
+    const [current, counted] = [toCurrentUsers(reading), getNotedCounts()];
+    if (mayHideWithdrawal(noted, current, countBetween('withdrawals', counted, reading.counts)))
+      await access.noteLoss([]);
+    const disables = countBetween('disables', counted, reading.counts);
+    const found = chooseStrongerDistrust(distrust, findDistrust(noted, current, disables));
     if (found !== undefined) return saveDistrust(found);
     if (accepted && reading.revision === noted.revision) await save(withAcceptance(state(), noted));
     // At once, since the agents' own changes can fail for a long time.
@@ -160,7 +172,9 @@ export function createUserCheck({
   const getStateWithAuthOn = (): AuthState => (auth === true ? { ...state(), hasBeenOn: true } : state());
 
   /** Without an item, auth has been on since before any agent of this release has looked. */
-  function judgeFirst(reading: Reading): Promise<void> {
+  async function judgeFirst(reading: Reading): Promise<void> {
+    // There is no copy that could show a withdrawal.
+    await access.noteLoss([]);
     if (writer.token() > 0) return save({ ...getStateWithAuthOn(), distrust: state().distrust ?? 'passwords' });
     const { noted, ...first } = withNote(getStateWithAuthOn(), toCurrentUsers(reading), new Set());
     return save({ ...first, noted: noted && { ...noted, inherited: true }, distrust: 'rights' });
@@ -171,7 +185,10 @@ export function createUserCheck({
     const { accepted, noted, distrust } = state();
     if (distrust === 'wasOff') await access.noteExcess();
     const isSame = noted?.revision === reading.revision;
-    const next = withNote(getStateWithAuthOn(), toCurrentUsers(reading), verified);
+    const current = toCurrentUsers(reading);
+    const lostReaders = listLostReaders(noted?.entries ?? [], current.entries);
+    if (lostReaders.length > 0) await access.noteLoss(lostReaders);
+    const next = withNote(getStateWithAuthOn(), current, verified);
     await save({ ...next, accepted: isSame ? accepted : undefined });
     memory.noted = reading;
   }
@@ -238,8 +255,19 @@ export function createUserCheck({
     return save({ ...state(), created: state().created.filter((user) => hasName(users.users, user) && isOwn(user)) });
   }
 
+  /** No copy is saved while a client changes the users without a pause, but its withdrawals must end too. */
+  async function noteUnreadLosses(): Promise<void> {
+    const nowMs = context.clock.monotonicMs();
+    if (nowMs - (memory.unreadSinceMs ?? nowMs) < longestUnreadMs) return;
+    const { noted } = state();
+    const [{ enabled, revision }, counts] = [await etcd.status(), await etcd.countApplied()];
+    if (!enabled || noted === undefined || revision === noted.revision) return;
+    if (countBetween('withdrawals', getNotedCounts(), counts) !== 0) await access.noteLossByHand([]);
+  }
+
   return {
     async match() {
+      await noteUnreadLosses();
       const reading = await converge(false);
       if (reading.enabled && keepsNotes(reading)) await note(reading, listVerifiedUsers(reading));
       else if (state().noted === undefined) await forgetDeleted(reading.facts.etcd);

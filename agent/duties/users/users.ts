@@ -96,7 +96,10 @@ export function createUserKeeping(
     ]);
     await access.begin(isOn ?? access.isAuthOn());
     const hasWork = isDeclared(settings) || item?.noted !== undefined || access.isAuthOn();
-    const checked = hasWork ? await applySettings(settings, item, access) : { problems: [] };
+    // Also after a failure: the agents' own changes can fail for a long time.
+    const checked = hasWork
+      ? await applySettings(settings, item, access).finally(access.endWithdrawnByHand)
+      : { problems: [] };
     if (settings.auth !== undefined) return checked;
     // The operator can turn auth on by hand, and a restore must know that.
     const isUnswitched = async () => (await readIsAuthOn()) !== !access.isAuthOn();

@@ -132,7 +132,7 @@ function describePermission({ permType, key, range_end: end }: KeyPermission): s
 }
 
 /** Any client may have chosen the name, so it must not reach a terminal as it is. */
-function quoteName(name = ''): string {
+export function quoteName(name = ''): string {
   if (/^[\w./:-]+$/.test(name)) return name;
   return JSON.stringify(name).replace(/[^ -~]/g, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }

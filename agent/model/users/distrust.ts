@@ -9,11 +9,14 @@ import type { DormantRecord } from '../record/dormant.ts';
 import { countLeastChanges } from './authEntries.ts';
 import { type AuthEntry, type Distrust, distrusts, type NotedUsers } from './authRecord.ts';
 
-/** How often a member has disabled auth. */
-export interface DisableCount {
+/** How many requests a member has applied. */
+export interface AppliedCounts {
   /** Changes when the member restarts, or may have skipped entries for a snapshot. Counts of two runs say nothing. */
   readonly run: string;
-  readonly count: number;
+  /** Those that disable auth. */
+  readonly disables: number;
+  /** Those that delete a user or a role, revoke a right, or replace a password. */
+  readonly withdrawals: number;
 }
 
 /** etcd's users while auth is on, all of one revision. */
@@ -43,8 +46,13 @@ export function findDistrust(noted: NotedUsers, current: CurrentUsers, disables:
   return visible === 0 ? null : 'rights';
 }
 
-export function countDisablesBetween(before: DisableCount | null, after: DisableCount | null): number | null {
-  return before !== null && before.run === after?.run ? after.count - before.count : null;
+/** Returns null if that is unknown. */
+export function countBetween(
+  kind: 'disables' | 'withdrawals',
+  before: AppliedCounts | null,
+  after: AppliedCounts | null,
+): number | null {
+  return before !== null && before.run === after?.run ? after[kind] - before[kind] : null;
 }
 
 export function chooseStrongerDistrust(a: Distrust | undefined, b: Distrust | null): Distrust | undefined {

@@ -4,18 +4,21 @@
  */
 import type { ClusterSettings } from '../record/clusterSettings.ts';
 import { type DeclaredUser, type DeclaredUsers, findDeclaration } from './declaredUsers.ts';
+import type { RoundsByHand } from './roundsByHand.ts';
 import { hasRole, marks, type UserChange, type UserFacts } from './userChanges.ts';
 
 export interface AccessState {
   /** When the leader's agent last saw the cluster. A restore does not change it. */
   readonly isAuthOn: boolean;
   /**
-   * The most that a connection has which began after the last withdrawal. Absent: it can have more than the settings
-   * give, so another withdrawal follows once auth is on and the users match.
+   * The declared users, as they were last applied. Agents of 2.0 find withdrawals by them. Absent: a connection can have
+   * more than the settings give, so another withdrawal follows once auth is on and the users match.
    */
   readonly granted?: DeclaredUsers | undefined;
   /** How often access was taken back. A member that started before the last time restarts. */
   readonly withdrawals: number;
+  /** Absent until a right is withdrawn by hand, and after a write by an agent of 2.0. */
+  readonly byHand?: RoundsByHand | undefined;
 }
 
 /** Item `access`. It is absent until auth has been on. */
@@ -33,7 +36,7 @@ export function getManagedUsers({ users, auth }: UserSettings): DeclaredUsers | 
   return users ?? (auth === true ? {} : undefined);
 }
 
-/** Returns whether open connections can have access that these settings do not give. */
+/** Returns whether these settings give less than those that were last applied. */
 export function exceedsSettings(granted: AccessState['granted'], settings: UserSettings): boolean {
   if (granted === undefined) return true;
   const declared = getManagedUsers(settings) ?? granted;
@@ -51,10 +54,11 @@ function keepsAccess(before: DeclaredUser, after: DeclaredUser | undefined): boo
 const listPrefixes = ({ read = [], readWrite = [] }: DeclaredUser): readonly string[] => [...read, ...readWrite];
 
 /**
- * Returns whether a change takes back access that `granted` need not show: a gateway user's former password, or a user
- * that a rollback has left behind.
+ * Returns whether one of the agents' changes ends a login: it replaces the password of a gateway user, which no copy of
+ * the users shows, or it deletes a user, which a rollback can have left out of `granted`.
  */
 export function endsLogin(change: UserChange, { etcd, passwords }: UserFacts): boolean {
+  if (change.verb === 'discardPassword') return hasRole(etcd, change.user, marks.password);
   if (change.verb !== 'setPassword') return change.verb === 'deleteUser';
   return passwords.get(change.user) === 'differs' && hasRole(etcd, change.user, marks.password);
 }

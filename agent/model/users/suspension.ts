@@ -5,6 +5,7 @@
 import { createEntryLookup, isRoleOfAgents, selectUndeclared } from './authEntries.ts';
 import type { AuthEntry, AuthState, Difference, NotedUsers } from './authRecord.ts';
 import { listSuspended } from './differences.ts';
+import { groupPermissions, toRange } from './keyRanges.ts';
 import { getManagedUsers, type UserSettings } from './openAccess.ts';
 import { isOwnUser } from './undoChanges.ts';
 import { administrators, type KeyPermission, marks, type UserChange } from './userChanges.ts';
@@ -38,23 +39,11 @@ function listKeptEntries({ entries, unaccepted }: NotedUsers): readonly AuthEntr
   return [...entries, ...unaccepted.filter(({ isByRestore }) => isByRestore)];
 }
 
-function groupPermissions(entries: readonly AuthEntry[]): ReadonlyMap<string | undefined, readonly KeyPermission[]> {
-  const groups = Map.groupBy(entries, ({ role }) => role);
-  return new Map([...groups].map(([role, ofRole]) => [role, ofRole.flatMap(({ permission }) => permission ?? [])]));
-}
-
 function includes(wider: KeyPermission, permission: KeyPermission): boolean {
   if (![permission.permType, 'READWRITE'].includes(wider.permType)) return false;
   const [outer, inner] = [toRange(wider), toRange(permission)];
   const endsWithin = outer.end === null || (inner.end !== null && inner.end.compare(outer.end) <= 0);
   return outer.start.compare(inner.start) <= 0 && endsWithin;
-}
-
-/** An empty `range_end` means one key, and a zero byte means no end (etcd: server/auth/range_perm_cache.go). */
-function toRange({ key, range_end }: KeyPermission): { readonly start: Buffer; readonly end: Buffer | null } {
-  const start = Buffer.from(key, 'base64');
-  if (range_end === '') return { start, end: Buffer.concat([start, Buffer.of(0)]) };
-  return { start, end: range_end === 'AA==' ? null : Buffer.from(range_end, 'base64') };
 }
 
 /** Returns the note with these rights among its differences. */

@@ -34,7 +34,7 @@ const sameRange = (a: KeyPermission, b: KeyPermission) => a.key === b.key && a.r
 
 export function createAuthModel(): AuthRig {
   let store: Store = { enabled: false, revision: 1, users: new Map(), roles: new Map() };
-  let disables = { run: 0, count: 0 };
+  let applied = { run: 0, disables: 0, withdrawals: 0 };
   const userOf = (name: string) => store.users.get(name) ?? fail('user name not found');
   const roleOf = (name: string) => store.roles.get(name) ?? fail('role name not found');
   const isRoot = (name: string) => store.users.get(name)?.roles.includes('root') === true;
@@ -94,7 +94,7 @@ export function createAuthModel(): AuthRig {
         return { enabled: store.enabled, revision: String(store.revision) };
       },
       rolesOf: async (user) => (await readAllUsers()).rolesOf.get(user) ?? null,
-      countDisables: async () => ({ run: String(disables.run), count: disables.count }),
+      countApplied: async () => ({ ...applied, run: String(applied.run) }),
       accepts: async (user, password) =>
         store.enabled ? store.users.get(user)?.password === password : fail('authentication is not enabled'),
       async change(change, passwords) {
@@ -103,11 +103,12 @@ export function createAuthModel(): AuthRig {
         if ('user' in change) changeUser(change, passwords.get(change.user));
         else changeRole(change);
         store.revision++;
+        if (/^(delete|revoke)|Password$/.test(change.verb)) applied.withdrawals++;
       },
       async switchTo(enabled) {
         admit();
         if (enabled && !isRoot('root')) fail('root user does not have root role');
-        if (!enabled) disables.count++;
+        if (!enabled) applied.disables++;
         if (!enabled && store.enabled) store.revision++;
         store.enabled = enabled;
       },
@@ -127,7 +128,7 @@ export function createAuthModel(): AuthRig {
       const copy = structuredClone(store);
       return async () => {
         store = structuredClone(copy);
-        disables = { run: disables.run + 1, count: 0 };
+        applied = { run: applied.run + 1, disables: 0, withdrawals: 0 };
       };
     },
   };

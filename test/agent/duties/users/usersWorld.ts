@@ -12,6 +12,8 @@ import { awsAnswering, contextWith } from '../context.ts';
 
 export type UsersWorld = ReturnType<typeof createUsersWorld>;
 
+const startMs = Date.now();
+
 /** A client with one valid certificate. */
 export function certified(name: string, more: Partial<CertifiedClient> = {}): CertifiedClient {
   const { gateway = false } = more;
@@ -58,7 +60,7 @@ export function agentIn(world: UsersWorld, address: string, sleep?: (ms: number)
     identity: { address, cluster: 'test' },
     reports: createReports(),
     log: (...line: unknown[]) => void world.written.push(line),
-    clock: { monotonicMs: () => world.nowMs, ...(sleep && { sleep }) },
+    clock: { monotonicMs: () => world.nowMs, awsMs: () => startMs + world.nowMs, ...(sleep && { sleep }) },
     record: {
       readSettings: () => answer('readSettings', () => world.settings),
       readBootstrap: async () => ({ members: [{ peerUrl: 'https://' }] }),

@@ -1,9 +1,9 @@
 /** Which changes of the users make the members restart, and what a restore brings back. With a model of etcd's auth. */
 import { beforeEach, describe, expect, test } from '@jest/globals';
 import type { DeclaredUsers } from '#model/users/declaredUsers.ts';
-import type { UserChange } from '#model/users/userChanges.ts';
+import type { KeyPermission, UserChange } from '#model/users/userChanges.ts';
 import { type AuthRig, agentUser, createAuthModel, onPrefix } from './authModel.ts';
-import { startUsersAgent } from './usersAgent.ts';
+import { roundMs, startUsersAgent } from './usersAgent.ts';
 import { certified, createUsersWorld, type UsersWorld } from './usersWorld.ts';
 
 let world: UsersWorld;
@@ -93,6 +93,151 @@ describe('the members restart', () => {
     await agent.round();
     expect([restarts() - before, await rig.as('shop').may('read', '/shop/a')]).toEqual([1, false]);
   });
+});
+
+describe.each([true, undefined])('a change by hand, with the setting auth %s,', (auth) => {
+  const permit = (role: string, type: KeyPermission['permType'], prefix: string): UserChange => ({
+    verb: 'grantPermission',
+    role,
+    permission: onPrefix(type, prefix),
+  });
+  const forbid = (role: string, prefix: string): UserChange => ({
+    verb: 'revokePermission',
+    role,
+    permission: onPrefix('READ', prefix),
+  });
+  const addReader = (user: string): UserChange[] => [{ verb: 'addUser', user }, grant(user, 'reads')];
+  const remove = (user: string): UserChange => ({ verb: 'deleteUser', user });
+  const fromTo = (key: string, end: string): UserChange => ({
+    verb: 'grantPermission',
+    role: 'reads',
+    permission: { permType: 'READ', key: btoa(key), range_end: btoa(end) },
+  });
+  let before: number;
+
+  async function runFor(minutes: number): Promise<void> {
+    for (let ms = 0; ms < minutes * 60_000; ms += roundMs) await agent.round();
+  }
+
+  beforeEach(async () => {
+    await enableByHand();
+    await byHand(...['reads', 'wide', 'writes', 'unused'].map((role): UserChange => ({ verb: 'addRole', role })));
+    await byHand(permit('reads', 'READWRITE', '/a/b/'), permit('wide', 'READ', '/a/'));
+    await byHand(permit('writes', 'WRITE', '/w/'), permit('unused', 'READ', '/u/'));
+    await byHand(...addReader('reader'), ...addReader('both'), grant('both', 'wide'));
+    for (const [user, role] of Object.entries({ writer: 'writes', admin: 'root' }))
+      await byHand({ verb: 'addUser', user }, grant(user, role));
+    await deploy(auth ? { auth } : {});
+    world.accept();
+    await agent.round();
+    before = restarts();
+  });
+
+  test.each<[string, number, UserChange[]]>([
+    ['a deleted user', 1, [remove('reader')]],
+    ['a deleted role', 1, [{ verb: 'deleteRole', role: 'wide' }]],
+    ['a revoked role', 1, [{ verb: 'revokeRole', user: 'reader', role: 'reads' }]],
+    ['a revoked root', 1, [{ verb: 'revokeRole', user: 'admin', role: 'root' }]],
+    ['a revoked permission', 1, [forbid('reads', '/a/b/')]],
+    ['a permission that now only writes', 1, [permit('reads', 'WRITE', '/a/b/')]],
+    ['two ranges with a gap', 1, [fromTo('/a/b/', '/a/b/m'), fromTo('/a/b/n', '/a/b0'), forbid('reads', '/a/b/')]],
+    ['a replaced password', 1, [{ verb: 'discardPassword', user: 'reader' }]],
+    ['a user that came and went between two checks', 1, [...addReader('brief'), remove('brief')]],
+    ['a user that was made again', 1, [remove('reader'), ...addReader('reader')]],
+    ['a new user', 0, addReader('new')],
+    ['the same grants again', 0, [permit('wide', 'READ', '/a/'), permit('unused', 'READ', '/u/')]],
+    ['a permission that now only reads', 0, [forbid('reads', '/a/b/'), permit('reads', 'READ', '/a/b/')]],
+    ['a role whose keys another one has', 0, [{ verb: 'revokeRole', user: 'both', role: 'reads' }]],
+    ['two ranges that meet', 0, [fromTo('/a/b/', '/a/b/m'), fromTo('/a/b/m', '/a/b0'), forbid('reads', '/a/b/')]],
+    ['a deleted user that only wrote', 0, [remove('writer')]],
+    ['a deleted role without users', 0, [{ verb: 'deleteRole', role: 'unused' }]],
+  ])('such as %s, causes %i rounds of restarts', async (_what, expected, changes) => {
+    await byHand(...changes);
+    await agent.round();
+    expect(restarts() - before).toBe(expected);
+    await runFor(10);
+    expect(restarts() - before).toBe(expected);
+  });
+
+  test.each(['replaceAccess', 'replaceAuth'])('counts although the agent dies at its call %s', async (call) => {
+    await byHand(remove('reader'));
+    world.beforeCall = async (name) => {
+      if (name !== call) return null;
+      world.beforeCall = () => Promise.reject(new Error('killed'));
+      throw new Error('killed');
+    };
+    await expect(agent.round()).rejects.toThrow('killed');
+    world.beforeCall = async () => {};
+    agent = startUsersAgent(world, rig);
+    await runFor(10);
+    expect(restarts() - before).toBe(1);
+  });
+
+  test('counts while a client changes the users during each read', async () => {
+    let added = 0;
+    world.beforeCall = async (name) => name === 'readAllUsers' && byHand({ verb: 'addUser', user: `new-${added++}` });
+    const fail = async (minutes: number) => {
+      for (let ms = 0; ms < minutes * 60_000; ms += roundMs) await agent.round().catch(() => {});
+    };
+    await byHand({ verb: 'addUser', user: 'first' });
+    await fail(3);
+    expect(restarts() - before).toBe(0);
+    await byHand(remove('reader'));
+    await fail(1);
+    expect(restarts() - before).toBe(1);
+  });
+
+  test('does not wait long after a few others', async () => {
+    for (const user of ['reader', 'both', 'admin']) {
+      const counted = restarts();
+      await byHand(remove(user));
+      await runFor(5);
+      expect(restarts()).toBe(counted + 1);
+    }
+  });
+
+  test('every ten seconds for a day causes at most 30 rounds, and delays no withdrawal by the settings', async () => {
+    const settings = (users: DeclaredUsers) => ({ ...(auth && { auth }), users });
+    await deploy(settings({ shop: { read: ['/shop/'] } }));
+    const roundsAtMs = [world.nowMs];
+    for (let tenant = 0; tenant < 8_640; tenant++) {
+      for (const changes of [addReader(`tenant-${tenant}`), [remove(`tenant-${tenant}`)]]) {
+        const counted = restarts();
+        await byHand(...changes);
+        await agent.round();
+        if (restarts() === counted) continue;
+        roundsAtMs.push(world.nowMs);
+        // The leadership moves with each round.
+        agent = startUsersAgent(world, rig);
+      }
+    }
+    const longestMs = Math.max(...roundsAtMs.map((atMs, at) => (roundsAtMs[at + 1] ?? world.nowMs) - atMs));
+    expect(longestMs).toBeLessThanOrEqual(61 * 60_000);
+    await runFor(61);
+    expect(restarts() - before).toBeLessThanOrEqual(30);
+    expect(world.access?.byHand?.waiting).toBeUndefined();
+
+    await byHand(remove('both'));
+    await runFor(10);
+    const counted = restarts();
+    await byHand(remove('reader'));
+    await runFor(10);
+    expect([restarts(), world.access?.byHand?.waiting]).toEqual([counted, ['reader']]);
+    await deploy(settings({ shop: { read: ['/shop/a/'] } }));
+    expect(restarts()).toBe(counted + 1);
+    await runFor(61);
+    expect(restarts()).toBe(counted + 1);
+  }, 120_000);
+});
+
+test('a declared prefix that a role by hand keeps readable is removed without a restart', async () => {
+  await deploy({ users: { shop: { read: ['/shop/'] } }, auth: true });
+  const permission = onPrefix('READ', '/shop/');
+  await byHand({ verb: 'addRole', role: 'own' }, { verb: 'grantPermission', role: 'own', permission });
+  await byHand(grant('shop', 'own'));
+  const before = restarts();
+  await deploy({ users: { shop: {} }, auth: true });
+  expect([restarts() - before, world.access?.granted]).toEqual([0, { shop: {} }]);
 });
 
 describe.each([true, undefined])('a restore with the setting auth %s', (auth) => {
