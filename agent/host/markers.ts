@@ -103,6 +103,8 @@ export function markersOnRoot(folder: string) {
     /** Command and certificates of the last start of etcd. */
     startedWith: json<EtcdCommand | null>(folder, 'started-with.json'),
     startedWithCertificates: json<CertificateFiles | null>(folder, 'started-with-certificates.json'),
+    /** The unexpired serials of the items `revoked#`, up to the one with the number `revocations`. */
+    revoked: json<{ readonly revocations: number; readonly serials: readonly string[] } | null>(folder, 'revoked.json'),
     /** What the agent saw of its member when it exited for the release with this SHA-256. */
     handOver: json<{ readonly sha256: string; readonly sight: Sight }>(folder, 'hand-over.json'),
     /** Counters for the status and the metrics. */

@@ -15,7 +15,7 @@ import type { Diagnosis } from '#model/rules/diagnosis.ts';
 import type { HealthVerdict } from '#model/rules/health.ts';
 import type { Finding } from '#model/rules/housekeeping.ts';
 import type { PeerReport } from '#model/rules/peerLinks.ts';
-import type { TakenBack } from '#model/security/transport.ts';
+import type { TakenBack } from '#model/security/takenBack.ts';
 
 export interface PhaseReport {
   readonly phase: AgentPhase;
@@ -70,6 +70,8 @@ export interface Description extends PhaseReport {
     readonly trustedCount?: number | undefined;
     /** What was taken back from clients before etcd started. Absent for agents of 1.4. */
     readonly takenBack?: TakenBack;
+    /** The number of the last item `revoked#` whose keys etcd refuses on new connections. Absent for agents of 2.0. */
+    readonly listedRevocations?: number;
   } | null;
   /** The lasting name with which etcd was started, for the member list. Absent: none. */
   readonly advertisedName?: string | undefined;

@@ -40,3 +40,9 @@ export function encodeRevocationList(serials: readonly string[]): Buffer {
   const signature = sign('sha256', list, generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey);
   return encode(tags.sequence, list, ecdsaWithSha256, encode(tags.bitString, Buffer.of(0), signature));
 }
+
+/** Returns false for a file that is empty, cut short or zeroed, as after a power cut. */
+export function isWholeList(list: Buffer): boolean {
+  const digitsOfLength = Math.max(0, (list[1] ?? 0) - 0x80);
+  return encode(tags.sequence, list.subarray(2 + digitsOfLength)).equals(list);
+}

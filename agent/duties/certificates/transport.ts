@@ -1,11 +1,12 @@
 /** Manages how etcd is reached: by TLS, by plain HTTP, or by both during a migration. */
-import { isDeepStrictEqual } from 'node:util';
 import { areSecure } from '#model/dns/addresses.ts';
 import { clusterDomain } from '#model/dns/dnsRecords.ts';
 import { lastingNames } from '#model/dns/endpointNames.ts';
 import { getTransport, type TlsFiles } from '#model/process/arguments.ts';
 import type { BootstrapRecord } from '#model/record/record.ts';
 import type { TransportMode } from '#model/record/start.ts';
+import { takesRevocationList } from '#model/security/revocations.ts';
+import { findEndedAccessAtMs, isRestartDue, nothingTakenBack, readsRevocationList } from '#model/security/takenBack.ts';
 import {
   type CertificatesAtStart,
   type ClusterTransport,
@@ -13,7 +14,6 @@ import {
   clusterTransport,
   identifyCertificatesAtStart,
   newMemberTransport,
-  nothingTakenBack,
   securePort,
 } from '#model/security/transport.ts';
 import { type Handshake, handshakeWith } from '../../clients/etcd/etcdHandshake.ts';
@@ -31,7 +31,7 @@ import type { OldAccess } from './oldAccess.ts';
 const connectTimeoutMs = 2_000;
 
 export function createTransport(
-  { identity, layout, record, log, disk }: AgentBasics & { readonly disk: Disk },
+  { identity, layout, record, log, clock, disk }: AgentBasics & { readonly disk: Disk },
   certificates: Certificates,
   oldAccess: Pick<OldAccess, 'trust'>,
   clientAccess: ClientAccess,
@@ -75,9 +75,15 @@ export function createTransport(
 
   const getTakenBackAtStart = () => atStart.value?.takenBack ?? nothingTakenBack;
 
-  function servesTakenBack(): boolean {
+  function mustEndAccess(): boolean {
     const current = clientAccess.current();
-    return disk.member()?.tls !== undefined && current !== null && !isDeepStrictEqual(current, getTakenBackAtStart());
+    if (disk.member()?.tls === undefined || current === null) return false;
+    return isRestartDue(atStart.value ?? {}, current, clock.awsMs());
+  }
+
+  function countListedRevocations(): number {
+    if (!readsRevocationList(atStart.value ?? {})) return 0;
+    return (clientAccess.current() ?? getTakenBackAtStart()).revocations;
   }
 
   async function refreshTransport(): Promise<void> {
@@ -142,6 +148,7 @@ export function createTransport(
         lifetimeSeconds,
         names: certificates.serverNames(),
         takenBack: getTakenBackAtStart(),
+        listedRevocations: countListedRevocations(),
         trustedCount,
       };
     },
@@ -158,7 +165,7 @@ export function createTransport(
       if (await certificates.ensure(names, old, settings?.certificateDays)) present();
     },
     async refresh() {
-      await Promise.all([refreshTransport(), disk.member()?.tls && clientAccess.refresh()]);
+      await Promise.all([refreshTransport(), disk.member()?.tls && clientAccess.refresh(getTakenBackAtStart())]);
     },
     ofNewMembers: async () => newMemberTransport(await readClusterTransport()),
     ofClients: () => cluster?.settled ?? own() ?? 'plain',
@@ -168,11 +175,19 @@ export function createTransport(
         return { flags: [], takenBack: nothingTakenBack };
       }
       const access = await clientAccess.prepareStart(version, getTakenBackAtStart());
+      if ('hold' in access) return access;
+      const { flags, takenBack } = access;
+      const endedAccessAtMs = findEndedAccessAtMs(atStart.value, takenBack, clock.awsMs());
       const onDisk = certificates.onDisk();
-      if ('takenBack' in access) atStart.set(onDisk && { ...onDisk, takenBack: access.takenBack });
+      atStart.set(onDisk && { ...onDisk, takenBack, readsList: flags.length > 0, endedAccessAtMs });
       return access;
     },
-    servesTakenBack,
+    mustEndAccess,
+    lacksRevocationList() {
+      const spec = disk.member();
+      if (spec === null || getTransport(spec) !== 'tls' || !takesRevocationList(spec.version)) return false;
+      return clientAccess.current() !== null && !readsRevocationList(atStart.value ?? {});
+    },
     startedWith,
     onDisk: certificates.onDisk,
     read,
@@ -180,7 +195,7 @@ export function createTransport(
       const spec = disk.member();
       if (spec?.tls === undefined) return false;
       const { started, onDisk } = read(spec.version);
-      return (started !== null && onDisk !== null && started !== onDisk) || servesTakenBack();
+      return (started !== null && onDisk !== null && started !== onDisk) || mustEndAccess();
     },
     isShown: async () => (await handshake())?.serial === certificates.serverSerial(),
     refusesTls: async () => own() === 'both' && (await handshake()) === null,

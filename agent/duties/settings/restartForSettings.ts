@@ -49,7 +49,8 @@ export async function restartForSettings(
     (isAdopted ? withoutOldPeers : withUsualSnapshots)(transport.isStale() || makesRoom() ? null : disk.member());
   function readWhy(): string | null {
     if (tuning.isPending()) return describeTuningChange(tuning.getCatchUpChange());
-    if (transport.isStale()) return transport.servesTakenBack() ? accessTakenBack : certificatesRenewed;
+    if (transport.isStale()) return transport.mustEndAccess() ? accessTakenBack : certificatesRenewed;
+    if (transport.lacksRevocationList()) return 'it runs without the list of revoked certificates';
     if (findUsualSpec() === null) return null;
     return isAdopted
       ? 'it still accepts the certificates of the old members'

@@ -3,6 +3,7 @@ import { clientPort, clientUrl, peerUrl } from '../dns/addresses.ts';
 import type { BootstrapRecord, TransportRecord } from '../record/record.ts';
 import { type TransportMode, transports } from '../record/start.ts';
 import { getMinorFacts } from '../versions/minors.ts';
+import type { AccessOfStart } from './takenBack.ts';
 
 /**
  * Returns the next step of a migration; null at its end. Every member must serve both transports before one serves only
@@ -95,20 +96,7 @@ export interface CertificateFiles {
   readonly trustedOld?: readonly string[];
 }
 
-/** How often access was taken back from clients, before a start of etcd. */
-export interface TakenBack {
-  /** As in the item `access`. */
-  readonly withdrawals: number;
-  /** Number of the last item `revoked#`. */
-  readonly revocations: number;
-}
-
-export const nothingTakenBack: TakenBack = { withdrawals: 0, revocations: 0 };
-
-/** An agent of 1.4 that starts etcd writes no `takenBack`, so its successor restarts that member. */
-export interface CertificatesAtStart extends CertificateFiles {
-  readonly takenBack?: TakenBack;
-}
+export interface CertificatesAtStart extends CertificateFiles, AccessOfStart {}
 
 /** Requirements for a member's certificates; fingerprints as in `CertificateFiles`. */
 export interface WantedCertificates {

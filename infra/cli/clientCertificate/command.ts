@@ -8,6 +8,6 @@ export function parse(args: readonly string[]): Invocation {
   const options = parseClientCertificateOptions(args);
   const { name, action, of, json } = options;
   if (name === null) return printing(usage);
-  if (action === 'revoke') return { run: async () => print(await revoke(options, name)) };
+  if (action === 'revoke') return { run: () => revoke(options, name) };
   return { run: async () => print(await (action === 'dismiss' ? dismiss(of, name, json) : certify(options, name))) };
 }

@@ -44,7 +44,7 @@ The audit trail lists every certificate. See docs/certificates.md.
   --out DIR         folder for NAME.key, NAME.crt and ca.crt   (.)
   --certifier ARN   requests by IAM role: the ARN that grantClientCertificate returns, instead of --name and --stack
   --dismiss NAME    declares that a client is gone: no warning names it, and auth does not wait for it
-  --revoke SERIAL   locks out the key of this certificate. The members restart, one at a time
+  --revoke SERIAL   locks out the key of this certificate within a minute. The members then restart, one at a time
   --revoke NAME     locks out every key that has had a certificate with this name
   --yes, -y         with --revoke: does not ask
 ${clusterUsage}

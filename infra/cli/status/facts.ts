@@ -11,7 +11,7 @@ import type { ScopedPause } from '#model/record/pause.ts';
 import type { BootstrapRecord, LockRecord, RegionChangeRecord, UpgradeRecord } from '#model/record/record.ts';
 import type { Problem } from '#model/reports/problems.ts';
 import type { CertifiedClient } from '#model/security/clientCertificates.ts';
-import type { TakenBack } from '#model/security/transport.ts';
+import type { TakenBack } from '#model/security/takenBack.ts';
 import type { Description } from '../../../agent/protocol.ts';
 import type { HaltedOperation, Silence } from '../../../tasks/advice/decide/wayOut.ts';
 import type { AlarmStates } from '../../../tasks/cluster/decide/alarmStates.ts';
@@ -129,6 +129,8 @@ export function isUnread({ unread }: Pick<StatusFacts, 'unread'>, service: strin
 export interface TakenBackFacts extends TakenBack {
   /** Whether connections can have more access than the settings give, and no restart is due for that yet. */
   readonly exceedsSettings: boolean;
+  /** Withdrawals by hand whose round of restarts has not begun. `untilMs` is epoch milliseconds. */
+  readonly waiting?: { readonly users: readonly string[]; readonly untilMs: number };
   /** The revoked certificates that have not expired. */
   readonly revokedCount: number;
   readonly hasSeparateHttpPort: boolean;

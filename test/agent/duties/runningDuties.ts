@@ -173,6 +173,7 @@ export function runningDuties(more: object = {}) {
       renew: noted('renew'),
       refresh: noted('transport'),
       isStale: () => false,
+      lacksRevocationList: () => false,
       state: none,
       problems: (): object[] => [],
     },

@@ -15,8 +15,9 @@ import { keepEndpoints, startCli } from '../support/commands.ts';
 import { testRestore, upgrade } from '../support/executions.ts';
 import { describeGroup } from '../support/group.ts';
 import { assemblyOf, findPreviousRelease, git } from '../support/olderSources.ts';
+import { awaitRestartsForList } from '../support/restartsForList.ts';
 import { awaitUpdatedAgents } from '../support/updates.ts';
-import { expectUpgraded } from '../support/upgrade.ts';
+import { expectUpgraded, startedSince, startsOf } from '../support/upgrade.ts';
 
 const previous = findPreviousRelease() ?? '';
 const options = { members: 3, etcd: '3.5.31', tls: true };
@@ -31,8 +32,9 @@ testIf(previous !== '')('a deployment over the previous release keeps the cluste
     createdResources(cluster.localAws.context).flatMap(({ type, physicalId }) =>
       lastingTypes.includes(type) ? physicalId : [],
     );
-  const processes = async () => (await cluster.members()).map(({ status }) => [status?.member?.id, status?.etcd.pid]);
-  const before = { resources: lasting(), processes: await processes() };
+  const members = async () => (await cluster.members()).map(({ status }) => status?.member?.id);
+  const before = { resources: lasting(), members: await members() };
+  const starts = await startsOf(cluster);
   const clients = await startClients(cluster, { etcd: options.etcd, mostLost: 0.02 });
   // Operators update the package before they deploy it.
   keepEndpoints(cluster);
@@ -45,7 +47,9 @@ testIf(previous !== '')('a deployment over the previous release keeps the cluste
   await deployCluster(cluster.localAws, await prepareTestCluster(options));
   // The agents change one at a time, so old and new ones work side by side meanwhile.
   await awaitUpdatedAgents(cluster);
-  expect({ resources: lasting(), processes: await processes() }).toEqual(before);
+  await awaitRestartsForList(cluster, starts);
+  expect({ resources: lasting(), members: await members() }).toEqual(before);
+  expect(await startedSince(cluster, starts)).toEqual([1, 1, 1]);
   expect((await describeGroup(cluster)).InstanceLifecyclePolicy?.RetentionTriggers?.TerminateHookAbandon).toBe(
     'retain',
   );

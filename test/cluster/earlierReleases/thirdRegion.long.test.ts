@@ -18,13 +18,15 @@ import {
 import { expectPlaced } from '../support/multiregion.ts';
 import { assemblyOf, lastWithTwoRegions } from '../support/olderSources.ts';
 import { changeRegions, spread } from '../support/regionMembers.ts';
+import { awaitRestartsForList } from '../support/restartsForList.ts';
 import { awaitUpdatedAgents, updateToOneFour } from '../support/updates.ts';
+import { startedSince, startsOf } from '../support/upgrade.ts';
 
 const etcd = latestPatch('3.5');
 const roundTripMs = 25;
 const options = { members: [2, 1], etcd, tls: true, roundTripMs } as const;
 
-/** Returns what must outlast both deployments: resources, peering connections, DNS records and processes of etcd. */
+/** Returns what must outlast both deployments: resources, peering connections, DNS records and members. */
 async function readLasting({ localAws, members }: TestCluster): Promise<readonly string[]> {
   const { peerings, route53 } = localAws.services;
   const resources = localAws.regions().flatMap(({ context }) => createdResources(context));
@@ -37,7 +39,7 @@ async function readLasting({ localAws, members }: TestCluster): Promise<readonly
     ...records.flatMap(({ Name, Type, SetIdentifier, ResourceRecords }) =>
       Type === 'A' || Type === 'SRV' ? JSON.stringify([Name, SetIdentifier, ResourceRecords]) : [],
     ),
-    ...(await members()).map(({ status }) => `member ${status?.member?.id} in process ${status?.etcd.pid}`),
+    ...(await members()).map(({ status }) => `member ${status?.member?.id}`),
   ].sort();
 }
 
@@ -53,16 +55,18 @@ test('2 + 1 members keep their stacks, names and clients, and become 1 + 1 + 1',
     const endpoints = (await readLasting(cluster)).filter((one) => one.startsWith('["endpoint-'));
     return endpoints.length === 6;
   });
-  const before = await readLasting(cluster);
+  const [before, starts] = [await readLasting(cluster), await startsOf(cluster)];
 
   await updateToOneFour(cluster, settings);
   await deploy([2, 1]);
   await awaitUpdatedAgents(cluster);
-  expect(await readLasting(cluster)).toEqual(before);
+  await awaitRestartsForList(cluster, starts);
+  await eventually('all records', async () => expect(await readLasting(cluster)).toEqual(before) ?? true);
 
   await setRoundTrip(cluster.localAws, roundTripMs, threeTestRegions);
   await deploy([2, 1, 0]);
   expect(await readLasting(cluster)).toEqual(expect.arrayContaining([...before]));
+  expect(await startedSince(cluster, starts)).toEqual([1, 1, 1]);
 
   await succeeds(changeRegions(cluster, { ...spread(1, 1), addRegion: threeTestRegions[2] }));
   await expectPlaced(cluster, [1, 1, 1]);

@@ -1,11 +1,15 @@
 /** What clients can read, as etcdctl shows it. This process is `app1`, an administrator. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from '@jest/globals';
+import { callEtcd } from '../../../agent/clients/etcd/etcdCall.ts';
 import type { TlsIdentity } from '../../../agent/clients/http.ts';
 import { resolveEtcdctl } from '../../../infra/local/etcd/resolve.ts';
 import { onTestFinished } from '../../jest/lifecycle.ts';
+import { etcd } from '../support/archive.ts';
 import { eventually, type TestCluster, within } from '../support/cluster.ts';
 import { kill, problemsNow, startCommand } from '../support/commands.ts';
 import { etcdctlAs, etcdctlFlags } from '../support/etcdctl.ts';
+import { lockOf, putItem } from '../support/record.ts';
 import { addressesOf } from '../support/traffic.ts';
 
 export async function asAdmin(cluster: TestCluster, ...args: readonly string[]): Promise<string> {
@@ -60,4 +64,36 @@ export async function expectWatchesEnded(
   await asAdmin(cluster, 'put', key, 'secret');
   await eventually('the value', async () => kept().every((output) => output.includes('secret')));
   expect(ended().filter((output) => output.includes('secret'))).toEqual([]);
+}
+
+/** Takes the lock as a running operation does, so that no member restarts by itself. */
+export async function holdLock(cluster: TestCluster): Promise<void> {
+  const holder = `${cluster.outputs.RollingUpgradeArn?.replace(':stateMachine:', ':execution:')}:test`;
+  const held = { holder, purpose: 'RollingUpgrade', leaseUntilMs: Date.now() + 3_600_000 };
+  const token = ((await lockOf(cluster))?.token ?? 0) + 1;
+  await putItem(cluster, { cluster: cluster.outputs.ClusterName, item: 'lock', token, ...held });
+}
+
+/**
+ * Writes below `/shop/load/` to each member in turn. Returns a function that stops that, and expects that the cluster has
+ * every acknowledged key.
+ */
+export async function keepWriting(cluster: TestCluster, identity: TlsIdentity): Promise<() => Promise<void>> {
+  const addresses = await addressesOf(cluster);
+  const acknowledged: string[] = [];
+  let isWriting = true;
+  const ended = (async () => {
+    for (let count = 0; isWriting && !cluster.closing.aborted; count++, await sleep(50)) {
+      const [key, address = ''] = [`/shop/load/${count}`, addresses[count % addresses.length]];
+      const request = { address, version: etcd, path: '/kv/put', body: { key: btoa(key) }, timeoutMs: 5_000 };
+      const answer = await callEtcd({ ...request, credentials: { identity } }).catch(() => null);
+      if (answer?.status === 200) acknowledged.push(key);
+    }
+  })();
+  return async () => {
+    isWriting = false;
+    await ended;
+    const stored = new Set((await asAdmin(cluster, 'get', '--prefix', '/shop/load/', '--keys-only')).split('\n'));
+    expect([acknowledged.length > 100, acknowledged.filter((key) => !stored.has(key))]).toEqual([true, []]);
+  };
 }

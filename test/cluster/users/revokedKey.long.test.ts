@@ -29,6 +29,10 @@ beforeAll(async () => {
 });
 afterAll(() => cluster?.close());
 
+function readAgentPid(instanceId: string): number {
+  return Number.parseInt(readFileSync(join(layoutOf(cluster, instanceId).run, 'agent.pid'), 'utf8'), 10);
+}
+
 async function expectLockedOut(): Promise<void> {
   await settled(cluster, 3, 300_000);
   expect(await isServed(cluster, team, 'get', 'a')).toEqual([true, true, true]);
@@ -48,15 +52,36 @@ test('the command asks first, and then ends the watches of the key, also while t
   expect(await startCli(cluster, 'resume').ended).toMatchObject({ code: 0 });
 });
 
+test('while a host hangs, the others refuse a key without a restart, and the command names that host', async () => {
+  const second = await clientIdentity(cluster, 'second');
+  const members = await cluster.members();
+  const hanging = members.findIndex(({ status }) => !status?.member?.isLeader);
+  const { instanceId = '', status } = members[hanging] ?? {};
+  const pids = [readAgentPid(instanceId), Number(status?.etcd.pid)];
+  const others = members.filter((one) => one.instanceId !== instanceId).map((one) => one.status?.etcd.pid);
+  const revoke = () => startCli(cluster, 'client-certificate', '--revoke', 'second', '--yes', '--json').ended;
+  for (const pid of pids) process.kill(pid, 'SIGSTOP');
+  try {
+    const { code, stdout } = await revoke();
+    expect([code, JSON.parse(stdout)]).toMatchObject([1, { stillAccepting: [], unknown: [instanceId] }]);
+    expect(await isServed(cluster, team, 'get', 'a')).toEqual([true, true, true].with(hanging, false));
+    expect(await isServed(cluster, second, 'get', 'a')).toEqual([false, false, false]);
+    for (const pid of others) process.kill(Number(pid), 0);
+  } finally {
+    for (const pid of pids) process.kill(pid, 'SIGCONT');
+  }
+  expect(await revoke()).toMatchObject({ code: 0 });
+  expect(await isServed(cluster, second, 'get', 'a')).toEqual([false, false, false]);
+  await awaitCleanStatus(cluster);
+});
+
 test.each([
   ['cut short', (file: string) => truncateSync(file, 20)],
   ['missing', (file: string) => rmSync(file)],
 ])('a member whose agent and etcd die with a list that is %s serves the other clients again', async (_, damage) => {
   const { instanceId = '', status } = (await cluster.members()).at(-1) ?? {};
-  const { run, tls } = layoutOf(cluster, instanceId);
-  for (const pid of [Number.parseInt(readFileSync(join(run, 'agent.pid'), 'utf8'), 10), Number(status?.etcd.pid)])
-    process.kill(pid, 'SIGKILL');
-  damage(join(tls, 'revoked.crl'));
+  for (const pid of [readAgentPid(instanceId), Number(status?.etcd.pid)]) process.kill(pid, 'SIGKILL');
+  damage(join(layoutOf(cluster, instanceId).tls, 'revoked.crl'));
   await eventually('all members', async () => (await isServed(cluster, team, 'get', 'a')).every(Boolean), 120_000);
   await expectLockedOut();
 });

@@ -3,7 +3,8 @@
 import type { TlsFiles } from '#model/process/arguments.ts';
 import type { TransportMode } from '#model/record/start.ts';
 import type { Problem } from '#model/reports/problems.ts';
-import type { CertificateFiles, TakenBack, WantedCertificates } from '#model/security/transport.ts';
+import type { TakenBack } from '#model/security/takenBack.ts';
+import type { CertificateFiles, WantedCertificates } from '#model/security/transport.ts';
 import type { TlsIdentity } from '../../../clients/http.ts';
 import type { Description } from '../../../protocol.ts';
 
@@ -63,10 +64,12 @@ export interface Transport {
   onDisk(): CertificateFiles | null;
   /** `identifyCertificatesAtStart` of the certificates that etcd was started with, and of those on disk; null if there are none. */
   read(version: string): { readonly started: string | null; readonly onDisk: string | null };
-  /** Whether etcd runs with outdated certificates that it does not reload, or `servesTakenBack`. */
+  /** Whether etcd runs with outdated certificates that it does not reload, or `mustEndAccess`. */
   isStale(): boolean;
-  /** Whether etcd started before access was taken back, so that an open connection can still have it. */
-  servesTakenBack(): boolean;
+  /** Whether a restart is due because an open connection can have access that was taken back since the start. */
+  mustEndAccess(): boolean;
+  /** Whether etcd runs without the list of revoked certificates, and would start with it now. */
+  lacksRevocationList(): boolean;
   /** Whether etcd serves the certificate on disk on its TLS port. */
   isShown(): Promise<boolean>;
   /**

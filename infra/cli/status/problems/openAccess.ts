@@ -2,11 +2,12 @@
 import type { Problem } from '#model/reports/problems.ts';
 import { summarizeNames } from '#model/reports/shortTexts.ts';
 import { whyRevocationIsIgnored } from '#model/security/revocations.ts';
-import { nothingTakenBack, type TakenBack } from '#model/security/transport.ts';
+import { nothingTakenBack, type TakenBack } from '#model/security/takenBack.ts';
+import { quoteName } from '#model/users/differences.ts';
 import type { Description } from '../../../../agent/protocol.ts';
 import type { StatusFacts } from '../facts.ts';
 
-type Facts = Pick<StatusFacts, 'group' | 'access' | 'takenBack'>;
+type Facts = Pick<StatusFacts, 'at' | 'group' | 'access' | 'takenBack'>;
 
 const heading = 'access-still-open';
 const served = {
@@ -19,32 +20,56 @@ export function findOpenAccess(facts: Facts, others: readonly Problem[]): readon
   const { takenBack } = facts;
   if (takenBack === undefined) return [];
   const isExplained = others.some((one) => ['auth-waits', 'users-not-applied'].includes(one.heading));
-  const ignoring = takenBack.revokedCount === 0 ? [] : listIgnoringReasons(facts);
   const secure = listRunning(facts.group).filter(({ tls }) => tls !== null);
   // The agents of 1.4 neither end watches nor report a restart, so nothing is due unless they are being updated.
   const ending = secure.filter(
     ({ tls, agentVersion }) => tls?.takenBack !== undefined || !agentVersion.endsWith(takenBack.deployedAgent),
   );
   return [
+    ...(takenBack.revokedCount === 0 ? [] : describeAccepting(facts, takenBack.revocations)),
     ...(isExplained ? [] : describeUnapplied(facts, ending)),
+    ...describeWaiting(facts, ending),
     ...describeUnrestarted(ending, 'withdrawals', takenBack),
     ...describeUnrestarted(secure, 'revocations', takenBack),
-    ...ignoring.map((reason) => `revoked certificates still give access: ${reason}`),
   ].map((text) => ({ text, heading }));
 }
 
 /** Returns why the members that answer would serve the holder of a revoked key. */
-export function listIgnoringReasons({ group, takenBack }: Facts): readonly string[] {
-  const hasSeparateHttpPort = takenBack?.hasSeparateHttpPort === true;
-  const reasons = listRunning(group).flatMap(({ etcd: { version }, transport, admitsOldPeers }) => {
-    if (admitsOldPeers) return 'the adoption is not complete, so members accept every certificate on their peer port';
-    return (version && whyRevocationIsIgnored({ version, transport, hasSeparateHttpPort })) ?? [];
-  });
-  return [...new Set(reasons)];
+export function listIgnoringReasons(facts: Facts): readonly string[] {
+  return [...new Set(listRunning(facts.group).flatMap((agent) => whyIgnoresList(agent, facts) ?? []))];
+}
+
+/**
+ * Returns the members that answer, and that accept a new connection of a revoked key.
+ * @param revocations the number of the item `revoked#` that has the key, or a later one
+ */
+export function listAccepting(facts: Facts, revocations: number): readonly Description[] {
+  // An agent of 2.0 reports only what was revoked before its etcd started.
+  const countListed = ({ tls }: Description) => tls?.listedRevocations ?? tls?.takenBack?.revocations ?? 0;
+  return listRunning(facts.group).filter(
+    (agent) => countListed(agent) < revocations || whyIgnoresList(agent, facts) !== null,
+  );
+}
+
+function whyIgnoresList({ etcd: { version }, transport, admitsOldPeers }: Description, facts: Facts): string | null {
+  if (admitsOldPeers) return 'the adoption is not complete, so members accept every certificate on their peer port';
+  const hasSeparateHttpPort = facts.takenBack?.hasSeparateHttpPort === true;
+  return version === null ? null : whyRevocationIsIgnored({ version, transport, hasSeparateHttpPort });
 }
 
 function listRunning({ instances }: Facts['group']): readonly Description[] {
   return instances.flatMap(({ agent }) => (agent === null || agent.etcd.pid === null ? [] : [agent]));
+}
+
+const listNames = (agents: readonly Description[]): string => summarizeNames(agents.map((one) => one.instanceId));
+
+function describeAccepting(facts: Facts, revocations: number): readonly string[] {
+  const byReason = Map.groupBy(listAccepting(facts, revocations), (agent) => whyIgnoresList(agent, facts));
+  return [...byReason].map(([reason, agents]) =>
+    reason === null
+      ? `these members still accept new connections of revoked certificates: ${listNames(agents)}`
+      : `revoked certificates still give access on ${listNames(agents)}: ${reason}`,
+  );
 }
 
 /** Covers the seconds between a deployment and the check of the leader's agent. */
@@ -54,9 +79,17 @@ function describeUnapplied({ access, takenBack }: Facts, agents: readonly Descri
   return ['clients can still have more access than the settings give: the agents have not applied users and auth yet'];
 }
 
+function describeWaiting({ at, takenBack }: Facts, agents: readonly Description[]): readonly string[] {
+  if (takenBack?.waiting === undefined || agents.length === 0) return [];
+  const { users, untilMs } = takenBack.waiting;
+  const among = users.length === 0 ? '' : `, among them those of ${users.map(quoteName).join(', ')}`;
+  const open = `open watches can still have rights that were withdrawn by hand${among}`;
+  if (untilMs <= Date.parse(at)) return [open];
+  return [`${open}. After a series of withdrawals, the next restarts wait until ${new Date(untilMs).toISOString()}`];
+}
+
 function describeUnrestarted(agents: readonly Description[], kind: keyof TakenBack, due: TakenBack): readonly string[] {
   const behind = agents.filter(({ tls }) => (tls?.takenBack ?? nothingTakenBack)[kind] < due[kind]);
   if (behind.length === 0) return [];
-  const names = summarizeNames(behind.map(({ instanceId }) => instanceId));
-  return [`until they restart, these members still serve ${served[kind]}: ${names}`];
+  return [`until they restart, these members still serve ${served[kind]}: ${listNames(behind)}`];
 }

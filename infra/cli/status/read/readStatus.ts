@@ -190,10 +190,12 @@ async function readAuthFacts({ auth }: ClusterSettings): Promise<Pick<StatusFact
 
 async function readTakenBackFacts(settings: ClusterSettings): Promise<Pick<StatusFacts, 'takenBack'>> {
   const [access, revocations] = await Promise.all([readItem('access'), readRevocations()]);
+  const { waiting, nextAtMs = 0 } = access?.byHand ?? {};
   const takenBack = {
     withdrawals: access?.withdrawals ?? 0,
     revocations: revocations.length,
     exceedsSettings: exceedsSettings(access?.granted, settings),
+    ...(waiting && { waiting: { users: waiting, untilMs: nextAtMs } }),
     revokedCount: selectUnexpired(listRevoked(revocations), Date.now()).length,
     hasSeparateHttpPort: hasSeparateHttpPort(settings.flags),
     deployedAgent: settings.agentSha256.slice(0, 7),

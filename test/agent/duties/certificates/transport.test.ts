@@ -165,6 +165,7 @@ test('certificates are renewed for the domain of the cluster, also if the record
       lifetimeSeconds: 60,
       names: ['etcd.zone.internal'],
       takenBack: { withdrawals: 0, revocations: 0 },
+      listedRevocations: 0,
     },
     [{ text: 'not renewed' }],
   ]);

@@ -99,7 +99,7 @@ describe('a member of three', () => {
       observe: async () => ({ status: { alarms: [], readAndWrite: { ok: Date.now() >= healthyFromMs } } }),
       supervisor: { pid, restart: note('restart') },
       etcd: { membership: () => ({ moveLeader: note('hand over') }) },
-      transport: { isStale: () => stale, servesTakenBack: () => false },
+      transport: { isStale: () => stale, mustEndAccess: () => false, lacksRevocationList: () => false },
       tuning: {
         ...noNewFlags,
         async refresh() {
@@ -198,7 +198,7 @@ describe('an only member', () => {
           started = await (change?.(command) ?? command);
         },
       },
-      transport: { isStale: () => isStale, servesTakenBack: () => false },
+      transport: { isStale: () => isStale, mustEndAccess: () => false, lacksRevocationList: () => false },
       tuning: { ...noNewFlags, refresh: async () => {}, isPending: () => isPending },
       ...more,
     });

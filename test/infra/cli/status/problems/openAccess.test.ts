@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { Description } from '../../../../../agent/protocol.ts';
+import { findOpenMembers } from '../../../../../infra/cli/clientCertificate/awaitRefusal.ts';
 import type { TakenBackFacts } from '../../../../../infra/cli/status/facts.ts';
 import { problemsOf } from '../../../../../infra/cli/status/problems/findProblems.ts';
 import { listIgnoringReasons } from '../../../../../infra/cli/status/problems/openAccess.ts';
@@ -36,10 +37,35 @@ test('nothing is open once all members have restarted', () => expect(textsOf({})
 
 test.each([
   [{ ...current, withdrawals: 1 }, [/watches.*: i-00000003$/]],
-  [{ ...current, revocations: 0 }, [/revoked.*: i-00000003$/]],
-  [undefined, [/watches/, /revoked/]],
+  [{ ...current, revocations: 0 }, [/new connections.*: i-00000003$/, /open connections.*: i-00000003$/]],
+  [undefined, [/new connections/, /watches/, /open connections/]],
 ])('a member that started after %j still serves what was taken back', (takenBack, patterns) => {
   expect(textsOf({}, startedAfter(takenBack))).toEqual(patterns.map((pattern) => expect.stringMatching(pattern)));
+});
+
+test.each([
+  [0, ['i-00000003']],
+  [1, []],
+])('a member that has listed %i revocations since its start accepts the key: %j', (listedRevocations, expected) => {
+  const facts = factsOf({}, { tls: { ...startedAfter({ ...current, revocations: 0 }).tls, listedRevocations } });
+  expect(findOpenMembers(facts, 1)).toEqual({ stillAccepting: expected, unknown: [] });
+  expect(problemsOf(facts)).toHaveLength(1 + expected.length);
+});
+
+test.each([
+  ['running', ['i-00000003']],
+  ['stopped', []],
+])('a %s instance whose agent does not answer leaves a revocation unknown: %j', (state, unknown) => {
+  const { group, ...facts } = factsOf({});
+  const instances = group.instances.with(2, instance(3, { agent: null, state }));
+  expect(findOpenMembers({ ...facts, group: { ...group, instances } }, 1)).toEqual({ stillAccepting: [], unknown });
+});
+
+test('a withdrawal by hand that waits for its round is open, with its users and its time', () => {
+  const waiting = { users: ['tenant', '\u001b[2J'], untilMs: Date.parse('2100-01-01') };
+  const [text, ...others] = textsOf({ waiting });
+  expect([text, others]).toEqual([expect.stringMatching(/tenant.*2100-01-01/), []]);
+  expect(text).not.toContain('\u001b');
 });
 
 test('a deployment that the agents have not applied is open, unless they stay agents of 1.4', () => {

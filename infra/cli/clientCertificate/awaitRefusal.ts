@@ -1,0 +1,51 @@
+/** Waits until every member refuses the keys that have been revoked so far. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isStopped } from '../../../tasks/cluster/decide/clusterPicture.ts';
+import { say } from '../shared/invocation.ts';
+import type { Outputs } from '../shared/outputs.ts';
+import type { StatusFacts } from '../status/facts.ts';
+import { listAccepting } from '../status/problems/openAccess.ts';
+import { readStatus } from '../status/read/readStatus.ts';
+
+/** Where a revoked key may still open a connection. */
+export interface OpenMembers {
+  /** Ids of the instances whose etcd accepts it. */
+  readonly stillAccepting: readonly string[];
+  /** Instances whose agent does not answer, and regions or services that could not be read. */
+  readonly unknown: readonly string[];
+}
+
+/** An agent that reaches the table needs at most 15 s. */
+const longestWaitMs = 60_000;
+const pollMs = 2_000;
+
+/** Returns what is still open after a minute; empty lists as soon as nothing is. */
+export async function awaitRefusal(outputs: Outputs): Promise<OpenMembers> {
+  const deadlineMs = performance.now() + longestWaitMs;
+  /** From the first read, so that later revocations do not prolong the wait. */
+  let revocations: number | undefined;
+  let shown = '';
+  for (;;) {
+    const facts = await readStatus(outputs, { isBrief: true }).catch((error: Error) => {
+      say(`The members could not be read: ${error.message}`);
+      return null;
+    });
+    revocations ??= facts?.takenBack?.revocations;
+    const open = facts === null ? { stillAccepting: [], unknown: ['AWS'] } : findOpenMembers(facts, revocations);
+    const awaited = [...open.stillAccepting, ...open.unknown].join(', ');
+    if (awaited === '' || performance.now() >= deadlineMs) return open;
+    if (awaited !== shown) say(`Waiting up to a minute until the members refuse new connections: ${awaited}`);
+    shown = awaited;
+    await sleep(pollMs);
+  }
+}
+
+/** @param revocations undefined: the table could not be read */
+export function findOpenMembers(facts: StatusFacts, revocations: number | undefined): OpenMembers {
+  if (revocations === undefined) return { stillAccepting: [], unknown: ['DynamoDB'] };
+  const silent = facts.group.instances.filter((one) => one.agent === null && !one.isTerminated && !isStopped(one));
+  return {
+    stillAccepting: listAccepting(facts, revocations).map(({ instanceId }) => instanceId),
+    unknown: [...silent.map(({ instanceId }) => instanceId), ...facts.silent.map(({ region }) => region)],
+  };
+}
