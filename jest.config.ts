@@ -20,7 +20,7 @@ export const forEachProject = {
 } satisfies Config;
 
 /** `conformance` compares the model with real etcd. */
-const simulated = '<rootDir>/test/simulation/(?!conformance/)';
+const simulated = '<rootDir>/test/simulation/(?!etcd/conformance/)';
 /** Such as `rotate.slow.test.ts`: see test/suites.ts. */
 const withKind = String.raw`\.\w+\.test\.ts$`;
 
@@ -39,7 +39,7 @@ const config: Config = {
       ...forEachProject,
       displayName: 'simulation',
       testMatch: ['<rootDir>/test/simulation/**/*.test.ts'],
-      testPathIgnorePatterns: ['<rootDir>/test/simulation/conformance/'],
+      testPathIgnorePatterns: ['<rootDir>/test/simulation/etcd/conformance/'],
     },
     // Needs other programs, and real time: etcd, agents, the CDK, a browser or applications.
     {

@@ -220,8 +220,8 @@ test('no file imports itself, directly or through others', () => {
 
 test.each([
   'test/bench/run.ts',
-  'test/simulation/command.ts',
-  'test/simulation/schedules/play.ts',
+  'test/simulation/machinery/command.ts',
+  'test/simulation/cases/schedules/play.ts',
   'test/host/idle.ts',
 ])('%s runs outside jest, where its globals throw', (file) => {
   expect(code).toContain(file);

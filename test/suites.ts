@@ -25,7 +25,7 @@ export const takesSeeds = (file: string): boolean =>
   );
 
 /** Whether a file runs in simulated time, so that a busy machine cannot change its result. */
-export const isSimulated = (file: string): boolean => /^test\/simulation\/(?!conformance\/)/.test(file);
+export const isSimulated = (file: string): boolean => /^test\/simulation\/(?!etcd\/conformance\/)/.test(file);
 
 /** Whether a file runs the whole product with real etcd, in real time. */
 export const hasCluster = (file: string): boolean => kindOf(file) !== 'quick' && file.startsWith('test/cluster/');
@@ -43,7 +43,7 @@ export const needsOwnProcess = (path: string): boolean => /(^|\/)test\/(cluster|
 /** The slow files of `npm test`. They need no root, no system package, and only the `mainReleases` of etcd. */
 export const mainFiles: readonly string[] = [
   'test/cluster/mainJob.slow.test.ts',
-  'test/simulation/schedules/machines.slow.test.ts',
+  'test/simulation/cases/schedules/machines.slow.test.ts',
   'test/tasks/recovery/seeded/newestRelease.slow.test.ts',
 ];
 

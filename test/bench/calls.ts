@@ -1,7 +1,7 @@
 /** The agents' calls to AWS. The simulation counts them, so they do not depend on the machine. */
 import { join } from 'node:path';
-import { bundled } from '../simulation/node/bundle.ts';
-import { createSimulation } from '../simulation/simulatedMachine.ts';
+import { bundled } from '../simulation/machinery/node/bundle.ts';
+import { createSimulation } from '../simulation/machinery/simulatedMachine.ts';
 import type { countCalls } from './countCalls.ts';
 
 /** Afterwards, this process finds the simulated releases of etcd in place of the real ones. */

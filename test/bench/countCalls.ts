@@ -10,7 +10,7 @@ import {
   countedCluster,
   fewestTokens,
   watchCalls,
-} from '../simulation/awsCalls.ts';
+} from '../simulation/cases/aws/awsCalls.ts';
 
 const idleMinutes = 10;
 /** Shorter than on EC2, which would spread the calls more. */

@@ -1,13 +1,13 @@
 /** Measures one partial failure without an operator. This file and what it imports run in a simulated process. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createdCluster } from '../cluster/support/cluster.ts';
-import { type Experience, startClients } from '../simulation/partial/clients.ts';
-import { causeFailure, leadFrom } from '../simulation/partial/failures.ts';
-import { buildCluster, countMembers, type Plan } from '../simulation/partial/plan.ts';
-import { oneCluster } from '../simulation/schedules/invariants.ts';
-import { createScene } from '../simulation/schedules/scene.ts';
-import { leaderFirst } from '../simulation/schedules/storySteps.ts';
-import type { Simulation } from '../simulation/simulatedMachine.ts';
+import { type Experience, startClients } from '../simulation/cases/partial/clients.ts';
+import { causeFailure, leadFrom } from '../simulation/cases/partial/failures.ts';
+import { buildCluster, countMembers, type Plan } from '../simulation/cases/partial/plan.ts';
+import { oneCluster } from '../simulation/cases/schedules/invariants.ts';
+import { createScene } from '../simulation/cases/schedules/scene.ts';
+import { leaderFirst } from '../simulation/cases/schedules/storySteps.ts';
+import type { Simulation } from '../simulation/machinery/simulatedMachine.ts';
 
 /** A client that has failed this recently has not recovered. */
 const recentMs = 15_000;

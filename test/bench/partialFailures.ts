@@ -2,9 +2,9 @@
 import { join } from 'node:path';
 import { clientPort, peerPort } from '#model/dns/addresses.ts';
 import { prepareTestCluster } from '../cluster/support/cluster.ts';
-import { bundled } from '../simulation/node/bundle.ts';
-import { buildCluster, type Failure, type Plan } from '../simulation/partial/plan.ts';
-import { createSimulation, simulatedReleases } from '../simulation/simulatedMachine.ts';
+import { buildCluster, type Failure, type Plan } from '../simulation/cases/partial/plan.ts';
+import { bundled } from '../simulation/machinery/node/bundle.ts';
+import { createSimulation, simulatedReleases } from '../simulation/machinery/simulatedMachine.ts';
 import type { measurePartialFailure } from './measurePartialFailure.ts';
 import { printHeader, printRow } from './operation.ts';
 

@@ -1,7 +1,7 @@
 /** Tests the checker with known histories, with tiny ones against all orders, and with large ones of known result. */
 import { describe, expect, test } from '@jest/globals';
 import { forMany } from '../forAll.ts';
-import { seeded } from '../simulation/random.ts';
+import { seeded } from '../simulation/machinery/random.ts';
 import { conflictInWords, conflicts } from './check.ts';
 import { generated, isOrderableByTrial, type Shape, tinyHistory } from './generated.ts';
 import type { History, Operation, Outcome } from './history.ts';

@@ -1,6 +1,6 @@
 /** Histories for tests of the checker. */
 import * as fc from 'fast-check';
-import type { Random } from '../simulation/random.ts';
+import type { Random } from '../simulation/machinery/random.ts';
 import type { History, Operation } from './history.ts';
 
 /** Up to six operations of one key, with few times and values, so that most histories have a conflict. */

@@ -7,7 +7,7 @@ import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { orUsage, wholeNumber } from '../options.ts';
-import { seeded } from '../simulation/random.ts';
+import { seeded } from '../simulation/machinery/random.ts';
 import { filesOf, runsForEachChange } from '../suites.ts';
 import { type Fault, faultsIn } from './faults.ts';
 import { copyProject, failedTrials, isSimulated, type Limits, type Planned, plannedTrials } from './trials.ts';

@@ -18,7 +18,7 @@ export interface Limits {
 }
 
 export const isSimulated = (file: string): boolean => file.startsWith('test/simulation/');
-const hasScenarios = (file: string) => file.startsWith('test/simulation/schedules/');
+const hasScenarios = (file: string) => file.startsWith('test/simulation/cases/schedules/');
 
 export function copyProject(copy: string, faults: readonly Fault[]): void {
   const listed = execFileSync('git', ['ls-files', '-co', '--exclude-standard'], { cwd: project, encoding: 'utf8' });

@@ -22,7 +22,7 @@ test('each night has at most 20 jobs and 8 hours, and an hour with seeds that no
     expect(measureNight(jobs).jobs).toBeLessThanOrEqual(20);
     expect(measureNight(jobs).hours).toBeLessThanOrEqual(8);
     expect(sumSeconds(fresh.flatMap(({ work }) => work))).toBeGreaterThan(3_600);
-    expect(listWork(jobs, 'seeds')).toContain('test/simulation/schedules/seeds.long.test.ts');
+    expect(listWork(jobs, 'seeds')).toContain('test/simulation/cases/schedules/seeds.long.test.ts');
     return fresh[0]?.seed;
   });
   expect(new Set(seeds).size).toBe(nights.length);

@@ -10,7 +10,7 @@ import { commonName } from '../../workflows/states/stateNames.ts';
 import { inTwoRegions } from '../infra/cdk/synthesized.ts';
 import { type Definition, definitionOf, definitionsWith, machineNames, statesOf, taskOf } from './definitions.ts';
 
-const folder = join(import.meta.dirname, '../simulation/schedules/transcripts');
+const folder = join(import.meta.dirname, '../simulation/cases/schedules/transcripts');
 
 interface Edges {
   readonly onward: readonly string[];

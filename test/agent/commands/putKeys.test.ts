@@ -2,7 +2,7 @@ import { Readable } from 'node:stream';
 import { expect, jest, test } from '@jest/globals';
 import { putKeys } from '../../../agent/commands/putKeys.ts';
 import { startMs } from '../../fakes/time.ts';
-import { listPuts } from '../../simulation/etcdV3Store.ts';
+import { listPuts } from '../../simulation/etcd/etcdV3Store.ts';
 import { fakeEtcd } from '../etcdStub.ts';
 import { contextWith, type Parts, versionOf } from './fakeMember.ts';
 

@@ -10,7 +10,7 @@ import {
 } from '../../../agent/restore/raiseRevisions.ts';
 import { answerRequests } from '../../fakes/http.ts';
 import { newFolder } from '../../folders.ts';
-import { databaseOf } from '../../simulation/etcdDatabase.ts';
+import { databaseOf } from '../../simulation/etcd/etcdDatabase.ts';
 import { writeIn, writeSnapshot } from '../storage/wal/logRecords.ts';
 
 test('data from 3.2 on is raised by etcdutl 3.5.36, and later data by its own release', () => {

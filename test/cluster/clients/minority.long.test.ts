@@ -1,6 +1,6 @@
 /**
  * etcd's Go client with the three endpoints serves again while a member stays cut off. The seconds are asserted in
- * simulated time (test/simulation/minorityCases.ts). `FIGURES=1` prints those of this run.
+ * simulated time (test/simulation/cases/network/minorityCases.ts). `FIGURES=1` prints those of this run.
  */
 import { expect, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';

@@ -1,7 +1,7 @@
 /** Writes keys, and records all of them after each write. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { callEtcd } from '../../../agent/clients/etcd/etcdCall.ts';
-import { seeded } from '../../simulation/random.ts';
+import { seeded } from '../../simulation/machinery/random.ts';
 
 /** The keys after a write. */
 export interface RecordedState {

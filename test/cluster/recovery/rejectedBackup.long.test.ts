@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { findNewestBackup } from '../../../tasks/recovery/decide/archivedState.ts';
-import { seeded } from '../../simulation/random.ts';
+import { seeded } from '../../simulation/machinery/random.ts';
 import { backupDamages, parseDescription } from '../../tasks/recovery/seeded/damage.ts';
 import { archived, archiveKeys, countAt, etcd, putObject, writeAll } from '../support/archive.ts';
 import { createdCluster, openTestCluster, succeeds, type TestCluster } from '../support/cluster.ts';

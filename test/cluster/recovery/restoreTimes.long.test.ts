@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { createEtcdMembership } from '../../../agent/clients/etcd/etcdMembership.ts';
 import { write } from '../../../infra/local/rehearse/kv.ts';
 import { expectLabelled } from '../../jest/expectations.ts';
-import { seeded } from '../../simulation/random.ts';
+import { seeded } from '../../simulation/machinery/random.ts';
 import { archived, etcd, partDeleted, restoredKeys } from '../support/archive.ts';
 import { createdCluster, eventually, type TestCluster } from '../support/cluster.ts';
 import { keepEndpoints, startCli } from '../support/commands.ts';

@@ -1,4 +1,4 @@
-/** Drills with real processes, on the v2 API and on the v3 API. test/simulation/drills.ts asserts the limits. */
+/** Drills with real processes, on the v2 API and on the v3 API. test/simulation/cases/health/drills.ts asserts the limits. */
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
 import { signalProcesses } from '../../../infra/local/aws/ec2/processes.ts';

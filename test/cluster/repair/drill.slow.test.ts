@@ -1,4 +1,4 @@
-/** The command `drill` with real etcd and TLS. test/simulation/drills.ts asserts the limits. */
+/** The command `drill` with real etcd and TLS. test/simulation/cases/health/drills.ts asserts the limits. */
 import { afterAll, expect, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
 import { connectToRunningEtcd } from '../../../agent/clients/etcd/currentClient.ts';

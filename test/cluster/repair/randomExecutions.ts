@@ -2,7 +2,7 @@
 import { paginateListExecutions, type SFNClient } from '@aws-sdk/client-sfn';
 import { latestPatch } from '#model/versions/minors.ts';
 import { listed } from '../../../tasks/aws/pages.ts';
-import type { Random } from '../../simulation/random.ts';
+import type { Random } from '../../simulation/machinery/random.ts';
 import { type TestCluster, within } from '../support/cluster.ts';
 import { runnerOf, starterOf, stop } from '../support/executions.ts';
 import { lockOf } from '../support/record.ts';

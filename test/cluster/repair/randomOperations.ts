@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { quorum } from '#model/rules/membership.ts';
 import type { Disturbance } from '../../../infra/local/aws/wire/disturbanceRules.ts';
 import type { DisturbanceHandle } from '../../../infra/local/aws/wire/disturbances.ts';
-import { type Random, seeded } from '../../simulation/random.ts';
+import { type Random, seeded } from '../../simulation/machinery/random.ts';
 import type { TestCluster } from '../support/cluster.ts';
 import { describeGroup, type Member, terminate, updateGroup } from '../support/group.ts';
 import { cutPower, type LastingFault, pause, wipe } from '../support/instanceFaults.ts';

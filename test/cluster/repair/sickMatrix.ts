@@ -1,6 +1,6 @@
 /**
  * One fault on a follower, the leader or all members, under etcd's Go client with 80 writes a second. The seconds are
- * asserted in simulated time (test/simulation/sickCases.ts). `FIGURES=1` prints those of this run.
+ * asserted in simulated time (test/simulation/cases/health/sickCases.ts). `FIGURES=1` prints those of this run.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from '@jest/globals';

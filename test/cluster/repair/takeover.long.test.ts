@@ -1,6 +1,6 @@
 /**
  * The leader's duties move to another agent, with real etcd and TLS. The seconds are asserted in simulated time
- * (test/simulation/schedules/takeoverStories.ts). `FIGURES=1` prints those of this run.
+ * (test/simulation/cases/schedules/takeoverStories.ts). `FIGURES=1` prints those of this run.
  */
 
 import { expect, test } from '@jest/globals';

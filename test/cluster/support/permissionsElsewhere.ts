@@ -55,7 +55,7 @@ export const elsewhere: readonly { readonly of: RegExp; readonly why: string }[]
   },
   {
     of: /^(Upgrade|Rotation|Tls|Regions)TasksRole\w* states:DescribeExecution on \S*-Drill:\*$/,
-    why: 'An operation after a stopped drill, which needs three members: test/simulation/drills.ts.',
+    why: 'An operation after a stopped drill, which needs three members: test/simulation/cases/health/drills.ts.',
   },
   {
     of: /^RecoveryTasksRole\w* s3:(GetObject on \S*\/data|PutObject on \S*\/backups)\/\*/,
@@ -67,7 +67,7 @@ export const elsewhere: readonly { readonly of: RegExp; readonly why: string }[]
   },
   {
     of: /^RecoveryTasksRole\w* ec2:DescribeImages /,
-    why: 'A drill in a cluster without a maintenance window, whose template names an image: test/simulation/drills.ts.',
+    why: 'A drill in a cluster without a maintenance window, whose template names an image: test/simulation/cases/health/drills.ts.',
   },
   {
     of: /^RecoveryTasksRole\w* s3:DeleteObject /,
@@ -83,10 +83,10 @@ export const elsewhere: readonly { readonly of: RegExp; readonly why: string }[]
   },
   {
     of: /^\w+TasksRole\w* states:SendTask(Success|Failure) /,
-    why: 'A halt and its redrive: test/simulation/schedules/redriveStories.ts.',
+    why: 'A halt and its redrive: test/simulation/cases/schedules/redriveStories.ts.',
   },
   {
     of: /^SchedulesRole\w* states:StartExecution /,
-    why: 'Rules start these machines every day: test/infra/local/aws/events/events.test.ts, test/simulation/schedules/year.ts.',
+    why: 'Rules start these machines every day: test/infra/local/aws/events/events.test.ts, test/simulation/cases/schedules/year.ts.',
   },
 ];

@@ -10,7 +10,7 @@ import { startOpenLoop } from '../../../infra/local/rehearse/openLoop.ts';
 import { isAll } from '../../inAll.ts';
 import { conflictInWords, conflicts } from '../../linearizability/check.ts';
 import type { Operation, Outcome, RegisterClient } from '../../linearizability/history.ts';
-import { seeded } from '../../simulation/random.ts';
+import { seeded } from '../../simulation/machinery/random.ts';
 import { eventually, type TestCluster } from './cluster.ts';
 import { leaderChanges } from './instanceFiles.ts';
 import { addressesOf } from './traffic.ts';

@@ -4,7 +4,7 @@ import { latestPatch } from '#model/versions/minors.ts';
 import { findHighestVersion } from '#model/versions/versions.ts';
 import type { TaskEvent } from '../../../tasks/steps/dispatch.ts';
 import { onTestFinished } from '../../jest/lifecycle.ts';
-import { exited } from '../../simulation/schedules/awsFaults.ts';
+import { exited } from '../../simulation/cases/schedules/awsFaults.ts';
 import { startClients, underUpgrade } from '../support/clients.ts';
 import { succeeds, type TestCluster } from '../support/cluster.ts';
 import { testRestore, upgrade } from '../support/executions.ts';

@@ -1,7 +1,7 @@
 /** Real etcd restarts without a quorum, and then answers nothing. The simulation's `lostQuorum` checks the time. */
 import { expect, test } from '@jest/globals';
 import { findWaysOut } from '../../../infra/cli/status/problems/haltedOperation.ts';
-import { leaveRestartedSurvivor, minuteMs, to } from '../../simulation/losses/support.ts';
+import { leaveRestartedSurvivor, minuteMs, to } from '../../simulation/cases/losses/support.ts';
 import { createCluster } from '../maintenance/maintainedCluster.ts';
 import { eventually } from '../support/cluster.ts';
 import { readStatusHere } from '../support/console.ts';

@@ -1,4 +1,4 @@
-/** The decisions of Drill. test/simulation/drills.ts runs whole drills. */
+/** The decisions of Drill. test/simulation/cases/health/drills.ts runs whole drills. */
 import { describe, expect, test } from '@jest/globals';
 import type { Description, WatchedDrill } from '../../../agent/protocol.ts';
 import { reportText } from '../../../infra/cli/drill/text.ts';

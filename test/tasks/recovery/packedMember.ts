@@ -12,8 +12,8 @@ import {
   writeSnapshot,
 } from '../../agent/storage/wal/logRecords.ts';
 import { newFolder } from '../../folders.ts';
-import { databaseOf } from '../../simulation/etcdDatabase.ts';
-import { noKeys } from '../../simulation/etcdV3Store.ts';
+import { databaseOf } from '../../simulation/etcd/etcdDatabase.ts';
+import { noKeys } from '../../simulation/etcd/etcdV3Store.ts';
 
 export const write = 'a write of a client';
 export const writes = (first: number, count: number) =>

@@ -16,8 +16,8 @@ import { receiveSnapshot } from '../../../tasks/recovery/restoring/snapshotFile.
 import { withWorkspace } from '../../../tasks/recovery/restoring/workspace.ts';
 import { stubVariable } from '../../environment.ts';
 import { newFolder } from '../../folders.ts';
-import { databaseOf } from '../../simulation/etcdDatabase.ts';
-import { noKeys } from '../../simulation/etcdV3Store.ts';
+import { databaseOf } from '../../simulation/etcd/etcdDatabase.ts';
+import { noKeys } from '../../simulation/etcd/etcdV3Store.ts';
 import { at, execution, member, one, record } from '../localCluster.ts';
 import { fakeEtcd, restorableArchive } from './fakeEtcd.ts';
 import { archived, backup, bucket, put, shortArchive, useLocalArchive } from './localArchive.ts';

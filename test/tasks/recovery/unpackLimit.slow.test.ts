@@ -9,8 +9,8 @@ import { expect, test } from '@jest/globals';
 import { Zip, type ZipInputFile, zipSync } from 'fflate';
 import { mebibyte } from '#model/data/volumeSpace.ts';
 import { newFolder } from '../../folders.ts';
-import { databaseOf } from '../../simulation/etcdDatabase.ts';
-import { noKeys } from '../../simulation/etcdV3Store.ts';
+import { databaseOf } from '../../simulation/etcd/etcdDatabase.ts';
+import { noKeys } from '../../simulation/etcd/etcdV3Store.ts';
 
 const memoryBytes = 256 * mebibyte;
 const limitBytes = 512 * mebibyte;

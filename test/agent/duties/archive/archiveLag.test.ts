@@ -1,4 +1,4 @@
-/** What lowers the archive's lag, and what does not. test/simulation/archiveLagCases.ts has whole clusters. */
+/** What lowers the archive's lag, and what does not. test/simulation/cases/data/archiveLagCases.ts has whole clusters. */
 
 import { expect, test } from '@jest/globals';
 import { field } from '#storage/protobuf/wire.ts';

@@ -21,7 +21,7 @@ import { newFolder } from '../../../folders.ts';
 import { isAll } from '../../../inAll.ts';
 import { onTestFinished } from '../../../jest/lifecycle.ts';
 import { ownAddress } from '../../../loopback.ts';
-import { seeded } from '../../../simulation/random.ts';
+import { seeded } from '../../../simulation/machinery/random.ts';
 import { memberName, startEtcd } from '../../etcdServer.ts';
 import { createLeaseClient, type LeaseClient, sendForEach } from '../../leaseClient.ts';
 import { restored } from './restoredBackup.ts';

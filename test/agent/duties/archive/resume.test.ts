@@ -26,7 +26,7 @@ import { answerRequests } from '../../../fakes/http.ts';
 import { fakeOnly } from '../../../fakes/time.ts';
 import { newFolder } from '../../../folders.ts';
 import { partly } from '../../../partly.ts';
-import { databaseOf } from '../../../simulation/etcdDatabase.ts';
+import { databaseOf } from '../../../simulation/etcd/etcdDatabase.ts';
 import { writeIn } from '../../storage/wal/logRecords.ts';
 import { contextWith } from '../context.ts';
 

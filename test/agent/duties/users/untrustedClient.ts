@@ -6,7 +6,7 @@ import type { ClientItem } from '#model/record/authorityRecord.ts';
 import { queryCertifiedClients } from '#model/security/clientCertificates.ts';
 import type { UserChange } from '#model/users/userChanges.ts';
 import { partly } from '../../../partly.ts';
-import type { Random } from '../../../simulation/random.ts';
+import type { Random } from '../../../simulation/machinery/random.ts';
 import { type AuthClient, type AuthRig, agentUser, onPrefix } from './authModel.ts';
 import type { UsersWorld } from './usersWorld.ts';
 

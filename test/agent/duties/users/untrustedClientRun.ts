@@ -7,7 +7,7 @@ import type { Difference } from '#model/users/authRecord.ts';
 import type { DeclaredUsers } from '#model/users/declaredUsers.ts';
 import { listDifferences } from '#model/users/differences.ts';
 import type { UserChange } from '#model/users/userChanges.ts';
-import { seeded } from '../../../simulation/random.ts';
+import { seeded } from '../../../simulation/machinery/random.ts';
 import { type AuthRig, agentUser, onPrefix } from './authModel.ts';
 import { createSigner, createUntrustedClient, prefixes } from './untrustedClient.ts';
 import { startUsersAgent } from './usersAgent.ts';

@@ -3,7 +3,7 @@ import { getDatabasePath } from '#storage/bbolt/database.ts';
 import { readAppliedIndexOrZero } from '#storage/rewrite/appliedEntries.ts';
 import { raiseAppliedIndex } from '#storage/schema/consistentIndex.ts';
 import { newFolder } from '../../../folders.ts';
-import { leaf, meta, pageBytes } from '../../../simulation/etcdDatabase.ts';
+import { leaf, meta, pageBytes } from '../../../simulation/etcd/etcdDatabase.ts';
 import { writeIn } from '../wal/logRecords.ts';
 
 /** Returns a data directory whose database has applied the entry 7. */

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { iterateBucketValues } from '#storage/bbolt/database.ts';
 import { newFolder } from '../../../folders.ts';
-import { leaf, meta, pageBytes } from '../../../simulation/etcdDatabase.ts';
+import { leaf, meta, pageBytes } from '../../../simulation/etcd/etcdDatabase.ts';
 
 /** A branch page. Each child has the one letter of its first key, and its page. */
 function branch(children: Readonly<Record<string, number>>): Buffer {

@@ -1,4 +1,4 @@
-/** Each alarm goes on and off. test/simulation/schedules/alarmStories.ts does that with the agents' own values. */
+/** Each alarm goes on and off. test/simulation/cases/schedules/alarmStories.ts does that with the agents' own values. */
 import { expect, test } from '@jest/globals';
 import { parseCommandLine } from '../../../../infra/cli/commands.ts';
 import { inTwoRegions } from '../synthesized.ts';

@@ -1,4 +1,4 @@
-/** What an execution asks of the operator after its end. simulation/schedules/pageAnswers has the running ones. */
+/** What an execution asks of the operator after its end. simulation/cases/schedules/pageAnswers has the running ones. */
 import { expect, test } from '@jest/globals';
 import { membersView } from '../../../../infra/local/page/api.ts';
 import { sayWhatRuns, sayWhatToDo } from '../../../../infra/local/page/browser/answers.ts';

@@ -19,7 +19,7 @@ import { newFolder } from '../../../folders.ts';
 import { encoded, startNamedEtcd } from '../../../infra/cli/archive/namedEtcd.ts';
 import { onTestFinished } from '../../../jest/lifecycle.ts';
 import { ownAddress } from '../../../loopback.ts';
-import type { Random } from '../../../simulation/random.ts';
+import type { Random } from '../../../simulation/machinery/random.ts';
 import { execution, ms, now, record } from '../../localCluster.ts';
 import { archive, put } from '../localArchive.ts';
 

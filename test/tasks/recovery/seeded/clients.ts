@@ -1,6 +1,6 @@
 /** Random requests of clients, and what they read after each one. */
 import { hash } from 'node:crypto';
-import type { Random } from '../../../simulation/random.ts';
+import type { Random } from '../../../simulation/machinery/random.ts';
 import { call, type Member, type Members } from './members.ts';
 
 /** What a restore has to give. */

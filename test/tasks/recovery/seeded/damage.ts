@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { formatDoubtKey } from '#model/formats/doubts.ts';
-import type { Random } from '../../../simulation/random.ts';
+import type { Random } from '../../../simulation/machinery/random.ts';
 import { valuePrefix } from './clients.ts';
 
 type Objects = ReadonlyMap<string, Buffer>;

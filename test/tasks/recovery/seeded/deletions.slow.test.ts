@@ -6,7 +6,7 @@ import { stubVariable } from '../../../environment.ts';
 import { encoded } from '../../../infra/cli/archive/namedEtcd.ts';
 import { expectLabelled } from '../../../jest/expectations.ts';
 import { chooseSeeds } from '../../../seeds.ts';
-import { seeded } from '../../../simulation/random.ts';
+import { seeded } from '../../../simulation/machinery/random.ts';
 import { at, ms } from '../../localCluster.ts';
 import { put, remove, useLocalArchive } from '../localArchive.ts';
 import { clients, pickRequest, readDeleted, type StoredKey, startArchivedEtcd } from './archivedEtcd.ts';

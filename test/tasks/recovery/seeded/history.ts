@@ -2,7 +2,7 @@
 import type { ArchiveRecord } from '#model/formats/archive.ts';
 import { createEtcdClient, readEtcdVersion } from '../../../../agent/clients/etcd/etcdClient.ts';
 import { eventually } from '../../../cluster/support/cluster.ts';
-import type { Random } from '../../../simulation/random.ts';
+import type { Random } from '../../../simulation/machinery/random.ts';
 import { createAgents } from './agents.ts';
 import { createClients, type SeenState } from './clients.ts';
 import { createMembers } from './members.ts';

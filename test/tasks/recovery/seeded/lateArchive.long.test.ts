@@ -9,7 +9,7 @@ import { readKeys } from '../../../../tasks/recovery/keys/keys.ts';
 import { currentReleases } from '../../../etcdVersions.ts';
 import { fakeOnly } from '../../../fakes/time.ts';
 import { chooseSeeds, listSeeds } from '../../../seeds.ts';
-import { type Random, seeded } from '../../../simulation/random.ts';
+import { type Random, seeded } from '../../../simulation/machinery/random.ts';
 import { clearRecord, execution, instance, ms, one, record } from '../../localCluster.ts';
 import { useLocalArchive } from '../localArchive.ts';
 import { type Moment, playLateHistory } from './lateHistory.ts';

@@ -1,6 +1,6 @@
 /** Plays a history in which uploads fail and agents restart, and keeps what a loss at some moments would leave. */
 import { createEtcdClient } from '../../../../agent/clients/etcd/etcdClient.ts';
-import type { Random } from '../../../simulation/random.ts';
+import type { Random } from '../../../simulation/machinery/random.ts';
 import { createAgents } from './agents.ts';
 import { createClients, type SeenState } from './clients.ts';
 import { shuffle } from './history.ts';

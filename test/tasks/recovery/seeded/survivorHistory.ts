@@ -6,7 +6,7 @@ import type { ArchiveRecord } from '#model/formats/archive.ts';
 import { createEtcdClient } from '../../../../agent/clients/etcd/etcdClient.ts';
 import { awaitCommit } from '../../../agent/etcdServer.ts';
 import { newFolder } from '../../../folders.ts';
-import type { Random } from '../../../simulation/random.ts';
+import type { Random } from '../../../simulation/machinery/random.ts';
 import { createAgents } from './agents.ts';
 import { createClients } from './clients.ts';
 import { parseDescription } from './damage.ts';

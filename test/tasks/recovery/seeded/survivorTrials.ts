@@ -11,7 +11,7 @@ import { healthKeys } from '../../../../agent/clients/etcd/etcdClient.ts';
 import { resolveEtcd } from '../../../../infra/local/etcd/resolve.ts';
 import { replace } from '../../../fakes/builtins.ts';
 import { fakeOnly } from '../../../fakes/time.ts';
-import { type Random, seeded } from '../../../simulation/random.ts';
+import { type Random, seeded } from '../../../simulation/machinery/random.ts';
 import { clearRecord, instance, ms, one, record, two } from '../../localCluster.ts';
 import { offerRelease, put, remove, useLocalArchive } from '../localArchive.ts';
 import { backupDamages, type Damage, partDamages } from './damage.ts';

@@ -7,7 +7,7 @@ import type { RestorePoint } from '#model/record/recoveryRecord.ts';
 import { resolveEtcd } from '../../../../infra/local/etcd/resolve.ts';
 import { stubVariable } from '../../../environment.ts';
 import { fakeOnly } from '../../../fakes/time.ts';
-import { type Random, seeded } from '../../../simulation/random.ts';
+import { type Random, seeded } from '../../../simulation/machinery/random.ts';
 import { clearRecord, ms, record } from '../../localCluster.ts';
 import { offerRelease, put, remove, useLocalArchive } from '../localArchive.ts';
 import type { SeenState } from './clients.ts';

@@ -11,7 +11,7 @@ import { newFolder } from '../../../folders.ts';
 import { encoded } from '../../../infra/cli/archive/namedEtcd.ts';
 import { expectLabelled } from '../../../jest/expectations.ts';
 import { chooseSeeds } from '../../../seeds.ts';
-import { type Random, seeded } from '../../../simulation/random.ts';
+import { type Random, seeded } from '../../../simulation/machinery/random.ts';
 import { at, localAws } from '../../localCluster.ts';
 import { bucket, useLocalArchive } from '../localArchive.ts';
 import { clients, pickRequest, readDeleted, type StoredKey, startArchivedEtcd } from './archivedEtcd.ts';

@@ -6,7 +6,7 @@ import { withLeavingInstance } from '../../../../tasks/rotation/decide/balancing
 import { buildFirstRecord } from '../../../../tasks/rotation/decide/rotationPlan.ts';
 import { withReplacement } from '../../../../tasks/rotation/decide/rotationRecord.ts';
 import { decideRotationStep } from '../../../../tasks/rotation/decide/rotationStep.ts';
-import { seeded } from '../../../simulation/random.ts';
+import { seeded } from '../../../simulation/machinery/random.ts';
 import { groupOf, instance, reportsOf } from './rotationFacts.ts';
 
 const zones = ['a', 'b', 'c'];

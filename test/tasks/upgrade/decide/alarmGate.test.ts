@@ -1,4 +1,4 @@
-/** The decisions of the gate. test/simulation/alarmGateCases.ts runs it, and follows its advice. */
+/** The decisions of the gate. test/simulation/cases/operations/alarmGateCases.ts runs it, and follows its advice. */
 
 import { expect, test } from '@jest/globals';
 import { type AlarmGate, longestBakeSeconds } from '#model/record/alarmGate.ts';

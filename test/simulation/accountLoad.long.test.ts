@@ -1,4 +1,0 @@
-/** The calls of a cluster to AWS, while it is idle and while EC2 throttles it. */
-import { testInSimulation } from './inSimulation.ts';
-
-await testInSimulation('simulation/accountLoad.ts');

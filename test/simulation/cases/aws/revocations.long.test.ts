@@ -1,0 +1,4 @@
+/** A series of revocations. */
+import { testInSimulation } from '../../machinery/inSimulation.ts';
+
+await testInSimulation('simulation/cases/aws/revocationCases.ts');

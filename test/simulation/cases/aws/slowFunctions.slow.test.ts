@@ -1,0 +1,4 @@
+/** Deployments, commands and executions wait for new permissions and for inactive functions. */
+import { testInSimulation } from '../../machinery/inSimulation.ts';
+
+await testInSimulation('simulation/cases/aws/slowFunctionCases.ts');

@@ -1,0 +1,4 @@
+/** A cluster whose DNS names a clone has taken. */
+import { testInSimulation } from '../../machinery/inSimulation.ts';
+
+await testInSimulation('simulation/cases/data/replacedClusterCases.ts');

@@ -1,0 +1,3 @@
+import { testInSimulation } from '../../machinery/inSimulation.ts';
+
+await testInSimulation('cluster/autoScaling/underLockCases.ts');

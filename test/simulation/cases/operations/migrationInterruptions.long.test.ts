@@ -1,0 +1,4 @@
+/** MigrateToTls that is stopped at each of its states. */
+import { testInSimulation } from '../../machinery/inSimulation.ts';
+
+await testInSimulation('cluster/tls/migrationInterruptionCases.ts');

@@ -1,7 +1,0 @@
-import { join } from 'node:path';
-import { playOnNewMachine } from '../playOnNewMachine.ts';
-import { buildCluster, type Plan } from './plan.ts';
-
-export function runPlan(plan: Plan): Promise<void> {
-  return playOnNewMachine(join(import.meta.dirname, 'play.ts'), 'playCrashingPatch', plan, buildCluster(plan));
-}

@@ -1,4 +1,0 @@
-/** Deletions of the stack during a rotation, or without a quorum. */
-import { testInSimulation } from './inSimulation.ts';
-
-await testInSimulation('cluster/deployment/deletionCases.ts');

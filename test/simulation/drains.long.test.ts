@@ -1,4 +1,0 @@
-/** What clients get from DNS while members restart and leave, with the propagation delay of Route 53. */
-import { testInSimulation } from './inSimulation.ts';
-
-await testInSimulation('simulation/drains.ts');

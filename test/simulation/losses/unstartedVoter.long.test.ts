@@ -1,3 +1,0 @@
-import { testInSimulation } from '../inSimulation.ts';
-
-await testInSimulation('simulation/losses/unstartedVoterCases.ts');

@@ -1,3 +1,0 @@
-import { testInSimulation } from './inSimulation.ts';
-
-await testInSimulation('cluster/autoScaling/bootstrapCases.ts');

@@ -1,4 +1,0 @@
-/** Maintenance that runs out of time, or is disturbed. */
-import { testInSimulation } from './inSimulation.ts';
-
-await testInSimulation('cluster/maintenance/maintenanceCases.ts');

@@ -1,4 +1,0 @@
-/** Deployments and deletions of a cluster in three regions. */
-import { testInSimulation } from './inSimulation.ts';
-
-await testInSimulation('cluster/regions/threeRegionStacks.ts');
