@@ -1,5 +1,5 @@
 /** Compares two saved copies of etcd's users, to find the watches that have lost their right to read. Pure. */
-import { subtractEntries } from './authEntries.ts';
+import { createEntryLookup, subtractEntries } from './authEntries.ts';
 import type { AuthEntry, NotedUsers } from './authRecord.ts';
 import { root } from './declaredUsers.ts';
 import { groupPermissions, type KeyRange, toRange } from './keyRanges.ts';
@@ -66,7 +66,13 @@ function isCovered({ start, end }: KeyRange, ranges: readonly KeyRange[]): boole
 export function mayHideWithdrawal(before: Copy, after: Copy, withdrawals: number | null): boolean {
   const requests = Number(after.revision) - Number(before.revision);
   if (requests <= 0 || withdrawals === 0) return false;
+  const exists = createEntryLookup(after.entries);
+  // The deletion of a user or a role is one request, however many rights it removes.
+  const isOwnRequest = ({ user, role, permission }: AuthEntry): boolean => {
+    if (role === undefined || (user === undefined && permission === undefined)) return true;
+    return (role === root || exists({ role })) && (user === undefined || exists({ user }));
+  };
   const added = subtractEntries(after.entries, before.entries);
-  const removed = subtractEntries(before.entries, after.entries);
+  const removed = subtractEntries(before.entries, after.entries).filter(isOwnRequest);
   return requests > added.length + removed.length;
 }
