@@ -77,8 +77,11 @@ export function createClientAccess({ layout, volume, record, clock, log }: Agent
   /** etcd refuses every client while the file is missing or damaged. */
   function keepList(before: TakenBack): void {
     if (list !== null) return write(list);
-    const serials = isWholeList(readStored()) ? null : recall(before);
-    if (serials !== null) write(encodeRevocationList(serials));
+    const serials = recall(before);
+    if (serials === null) return;
+    const [stored, recalled] = [readStored(), encodeRevocationList(serials)];
+    // An agent of 2.0 can have added revocations since.
+    if (!isWholeList(stored) || stored.length <= recalled.length) write(recalled);
   }
 
   async function readBeforeStart(): Promise<void> {

@@ -2,7 +2,6 @@
  * Encodes a certificate revocation list (RFC 5280, section 5.1) for etcd's `--client-crl-file`. The library with which
  * the signer encodes certificates is not part of the agent, whose memory is limited.
  */
-import { generateKeyPairSync, sign } from 'node:crypto';
 
 /** The tags of X.690. */
 const tags = { integer: 0x02, bitString: 0x03, identifier: 0x06, utcTime: 0x17, sequence: 0x30 } as const;
@@ -28,7 +27,8 @@ const anyTime = encode(tags.utcTime, Buffer.from('700101000000Z'));
 
 /**
  * Returns the list as DER of version 2, the only form that etcd 3.6 and later read. etcd compares only the serials
- * (client/pkg/transport/listener_tls.go: checkCRL), so the list has no issuer, and a key of its own signs it.
+ * (client/pkg/transport/listener_tls.go: checkCRL), so the list has no issuer and no real signature.
+ * The same serials give the same bytes.
  * @param serials hex
  */
 export function encodeRevocationList(serials: readonly string[]): Buffer {
@@ -37,7 +37,7 @@ export function encodeRevocationList(serials: readonly string[]): Buffer {
   const issuer = encode(tags.sequence);
   const revoked = serials.length === 0 ? [] : [encode(tags.sequence, entries)];
   const list = encode(tags.sequence, versionTwo, ecdsaWithSha256, issuer, anyTime, ...revoked);
-  const signature = sign('sha256', list, generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey);
+  const signature = encode(tags.sequence, encodePositive('1'), encodePositive('1'));
   return encode(tags.sequence, list, ecdsaWithSha256, encode(tags.bitString, Buffer.of(0), signature));
 }
 

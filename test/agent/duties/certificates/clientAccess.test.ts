@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { beforeEach, expect, test } from '@jest/globals';
 import { nothingTakenBack } from '#model/security/takenBack.ts';
 import { createClientAccess } from '../../../../agent/duties/certificates/clientAccess.ts';
-import { isWholeList } from '../../../../agent/duties/certificates/revocationList.ts';
+import { encodeRevocationList, isWholeList } from '../../../../agent/duties/certificates/revocationList.ts';
 import { markersOnRoot } from '../../../../agent/host/markers.ts';
 import { newFolder } from '../../../folders.ts';
 import { contextWith } from '../context.ts';
@@ -44,6 +44,7 @@ test.each([[[]], [null]])('a member starts with an empty list if the table answe
 test.each([
   ['missing', () => rmSync(file)],
   ['cut short', () => truncateSync(file, 20)],
+  ['zeroed at its end', () => writeFileSync(file, readFileSync(file).fill(0, 20))],
   ['zeroed', () => writeFileSync(file, Buffer.alloc(readFileSync(file).length))],
 ])('without the table, a list that is %s has the revocations since the last start again', async (_, damage) => {
   await startEtcd([]);
@@ -59,6 +60,20 @@ test('without the table, a member waits if it has lost a list that an agent of 2
   await startEtcd([]);
   rmSync(file);
   expect(await startEtcd(null, { withdrawals: 0, revocations: 1 })).toBe('held');
+});
+
+test('without the table, a member keeps the revocations that an agent of 2.0 has added', async () => {
+  await startEtcd([]);
+  writeFileSync(file, encodeRevocationList([serial]));
+  expect(await startEtcd(null)).toBe('refuses the key');
+});
+
+test('a new agent follows the withdrawals also if the volume is full', async () => {
+  await startEtcd([revocation]);
+  mkdirSync(`${file}.new`);
+  const access = startAgent([revocation]);
+  await access.refresh(nothingTakenBack);
+  expect(access.current()).toEqual({ withdrawals: 0, revocations: 1 });
 });
 
 test('without the table, a new member waits', async () => {
