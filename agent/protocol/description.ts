@@ -75,6 +75,8 @@ export interface Description extends PhaseReport {
   } | null;
   /** The lasting name with which etcd was started, for the member list. Absent: none. */
   readonly advertisedName?: string | undefined;
+  /** Set if etcd was started with the setting `separateHttpPort`. Absent for agents of 2.0. */
+  readonly hasSeparateHttpPort?: true | undefined;
   /** Set until the member has restarted after an adoption with TLS. */
   readonly admitsOldPeers?: true | undefined;
   readonly health: HealthVerdict;

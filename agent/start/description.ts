@@ -48,6 +48,7 @@ export function createDescriber(parts: MemberParts, agentVersion: string, readPh
       transport: transport.own(),
       tls: transport.state(),
       advertisedName: tuning.advertisedName(),
+      hasSeparateHttpPort: tuning.hasSeparateHttpPort() || undefined,
       admitsOldPeers: disk.member()?.admitsOldPeers,
       health: judge(observation),
       answersReads: answersReads(observation.status),

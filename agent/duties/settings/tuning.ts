@@ -8,7 +8,7 @@ import { allowsCheckpoints, type Flags } from '#model/process/flags.ts';
 import { buildLogVariables, findCatchUpEntries } from '#model/process/logBound.ts';
 import { memoryVariables, type Variables } from '#model/process/memory.ts';
 import { canShorten } from '#model/process/timing.ts';
-import { type EtcdTuning, isTunedAs, pickFlagSettings, withTuning } from '#model/process/tuning.ts';
+import { type EtcdTuning, httpFlag, isTunedAs, pickFlagSettings, withTuning } from '#model/process/tuning.ts';
 import { hasReached } from '#model/record/adoption.ts';
 import type { ClusterSettings } from '#model/record/clusterSettings.ts';
 import { compareVersions } from '#model/versions/versions.ts';
@@ -209,6 +209,7 @@ export function createTuning(
       await restart().finally(() => once.splice(0));
     },
     advertisedName,
+    hasSeparateHttpPort: () => started.value?.arguments.some((one) => one.startsWith(httpFlag)) === true,
     settings: () => lastSettings,
     current: () => known.value,
     isPending() {

@@ -87,7 +87,7 @@ export function withTuning(args: readonly string[], version: string, tuning: Etc
   return [...own, ...withHttpUrl(tuningArguments(version, tuning), args)];
 }
 
-const httpFlag = '--listen-client-http-urls=';
+export const httpFlag = '--listen-client-http-urls=';
 
 /** Turns the port for HTTP into a URL. A member that serves plain HTTP keeps one port: it has no gain from two. */
 function withHttpUrl(tuned: readonly string[], args: readonly string[]): string[] {

@@ -3,15 +3,15 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isStopped } from '../../../tasks/cluster/decide/clusterPicture.ts';
 import { say } from '../shared/invocation.ts';
 import type { Outputs } from '../shared/outputs.ts';
-import type { StatusFacts } from '../status/facts.ts';
-import { listAccepting } from '../status/problems/openAccess.ts';
+import type { InstanceFacts, StatusFacts } from '../status/facts.ts';
+import { countListed, listAccepting } from '../status/problems/openAccess.ts';
 import { readStatus } from '../status/read/readStatus.ts';
 
 /** Where a revoked key may still open a connection. */
 export interface OpenMembers {
   /** Ids of the instances whose etcd accepts it. */
   readonly stillAccepting: readonly string[];
-  /** Instances whose agent does not answer, and regions or services that could not be read. */
+  /** Instances whose agent has not confirmed the list, and regions or services that could not be read. */
   readonly unknown: readonly string[];
 }
 
@@ -43,7 +43,12 @@ export async function awaitRefusal(outputs: Outputs): Promise<OpenMembers> {
 /** @param revocations undefined: the table could not be read */
 export function findOpenMembers(facts: StatusFacts, revocations: number | undefined): OpenMembers {
   if (revocations === undefined) return { stillAccepting: [], unknown: ['DynamoDB'] };
-  const silent = facts.group.instances.filter((one) => one.agent === null && !one.isTerminated && !isStopped(one));
+  const isUnknown = ({ agent, ...instance }: InstanceFacts): boolean => {
+    if (agent === null) return !instance.isTerminated && !isStopped(instance);
+    // Its etcd can start at any moment, with the list that the agent has.
+    return agent.etcd.pid === null && agent.tls !== null && countListed(agent) < revocations;
+  };
+  const silent = facts.group.instances.filter(isUnknown);
   return {
     stillAccepting: listAccepting(facts, revocations).map(({ instanceId }) => instanceId),
     unknown: [...silent.map(({ instanceId }) => instanceId), ...facts.silent.map(({ region }) => region)],

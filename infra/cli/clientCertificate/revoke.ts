@@ -77,7 +77,7 @@ function buildOutcome(answer: RevocationAnswer, open: OpenMembers, of: ClusterLo
     return {
       details: [
         ...listLines('These members still accept new connections of a revoked key:', open.stillAccepting),
-        ...listLines('These do not answer, so a member may still accept a revoked key:', open.unknown),
+        ...listLines('These have not confirmed the revocation, so a member may still accept the key:', open.unknown),
         'The agents keep applying the revocation. See docs/runbook.md#access-still-open, and:',
         status,
       ],

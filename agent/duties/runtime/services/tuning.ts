@@ -30,6 +30,8 @@ export interface Tuning extends Pick<FlagTrial, 'isTrying' | 'whileTrying' | 'ex
   raisesQuota(): boolean;
   /** The lasting name with which etcd was started last, if it has one. */
   advertisedName(): string | undefined;
+  /** Whether the running etcd serves HTTP on a port of its own. */
+  hasSeparateHttpPort(): boolean;
   /** The last settings; null if none were read. */
   current(): EtcdTuning | null;
   /** The whole item `settings`, as this agent last read it; null if it has not. */

@@ -44,16 +44,25 @@ export function listIgnoringReasons(facts: Facts): readonly string[] {
  * @param revocations the number of the item `revoked#` that has the key, or a later one
  */
 export function listAccepting(facts: Facts, revocations: number): readonly Description[] {
-  // An agent of 2.0 reports only what was revoked before its etcd started.
-  const countListed = ({ tls }: Description) => tls?.listedRevocations ?? tls?.takenBack?.revocations ?? 0;
   return listRunning(facts.group).filter(
     (agent) => countListed(agent) < revocations || whyIgnoresList(agent, facts) !== null,
   );
 }
 
-function whyIgnoresList({ etcd: { version }, transport, admitsOldPeers }: Description, facts: Facts): string | null {
+/** Returns how many revocations a member is known to enforce. An agent of 2.0 reports those before etcd's start. */
+export function countListed({ tls }: Description): number {
+  return tls?.listedRevocations ?? tls?.takenBack?.revocations ?? 0;
+}
+
+function whyIgnoresList(agent: Description, facts: Facts): string | null {
+  const {
+    etcd: { version },
+    transport,
+    admitsOldPeers,
+  } = agent;
   if (admitsOldPeers) return 'the adoption is not complete, so members accept every certificate on their peer port';
-  const hasSeparateHttpPort = facts.takenBack?.hasSeparateHttpPort === true;
+  // A member keeps that port until it has restarted without the setting.
+  const hasSeparateHttpPort = facts.takenBack?.hasSeparateHttpPort === true || agent.hasSeparateHttpPort === true;
   return version === null ? null : whyRevocationIsIgnored({ version, transport, hasSeparateHttpPort });
 }
 

@@ -61,6 +61,14 @@ test.each([
   expect(findOpenMembers({ ...facts, group: { ...group, instances } }, 1)).toEqual({ stillAccepting: [], unknown });
 });
 
+test.each([
+  [0, ['i-00000003']],
+  [1, []],
+])('a member that is down, and has listed %i revocations, leaves one unknown: %j', (listedRevocations, unknown) => {
+  const down = { etcd: { ...agent(3).etcd, pid: null }, tls: { ...startedAfter(current).tls, listedRevocations } };
+  expect(findOpenMembers(factsOf({}, down), 1)).toEqual({ stillAccepting: [], unknown });
+});
+
 test('a withdrawal by hand that waits for its round is open, with its users and its time', () => {
   const waiting = { users: ['tenant', '\u001b[2J'], untilMs: Date.parse('2100-01-01') };
   const [text, ...others] = textsOf({ waiting });
@@ -89,6 +97,7 @@ test.each<[Partial<Description>, boolean, boolean]>([
   [running('3.6.12'), true, true],
   [running('3.6.13'), true, false],
   [running('3.7.0'), true, false],
+  [{ ...running('3.5.31'), hasSeparateHttpPort: true }, false, true],
   [{ transport: 'both' }, false, true],
   [{ admitsOldPeers: true }, false, true],
 ])('members with %j and a separate HTTP port (%s) ignore a revocation: %s', (member, hasSeparateHttpPort, ignores) => {
