@@ -2,9 +2,11 @@
  * Reads values as people type them, for settings, options and the inputs of state machines. A reader is a valibot
  * schema. The message of its issue continues "allowed: ", and ends with the cause and the nearest right form. Pure.
  */
+
 import { distance } from 'fastest-levenshtein';
 import * as v from 'valibot';
 import { Fault } from '#model/reports/faults.ts';
+import { printableJson } from '#model/reports/usersText.ts';
 import { regionName } from '#model/rules/regions.ts';
 
 /** Characters of a value that a message repeats. */
@@ -130,7 +132,7 @@ export function didYouMean(value: unknown): string {
 
 /** Returns a value as JSON, short enough for a message. */
 export function formatValue(value: unknown): string {
-  return shorten(JSON.stringify(value) ?? String(value));
+  return shorten(printableJson(value));
 }
 
 export function shorten(text: string): string {

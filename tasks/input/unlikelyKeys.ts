@@ -12,7 +12,7 @@ export interface Intention {
 /** The likely text is that without the surplus. */
 const mistakes = [
   { surplus: /^\^|(?<=^|\/)\.\*.*|\*.*/gs, why: 'etcd knows no wildcards or patterns', isPrefix: true },
-  { surplus: /^\s+|\s+$/g, why: 'the blanks around it count', isPrefix: false },
+  { surplus: /^\s+|(?<!\s)\s+$/g, why: 'the blanks around it count', isPrefix: false },
   { surplus: /^["']|["']$/g, why: 'the quotes around it count', isPrefix: false },
   { surplus: /(?<=\/), *\/.*/gs, why: 'a comma does not separate prefixes', isPrefix: true },
 ] as const;

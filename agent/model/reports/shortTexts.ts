@@ -2,6 +2,7 @@
  * Shortens texts and lists that come from the user's data, for the places that AWS limits. Sizes are bytes of JSON, in
  * which one character of a key can take six. Pure.
  */
+import { decodeUtf8, encodeUtf8, escapeText, isText } from './usersText.ts';
 
 const omission = '...';
 const mostNameBytes = 200;
@@ -22,6 +23,11 @@ export function shortenText(text: string, mostBytes: number): string {
   return omission;
 }
 
+/** Shortens a key with one character for each byte. A key that is UTF-8 stays so. */
+export function shortenBytes(bytes: string): string {
+  return isText(bytes) ? encodeUtf8(shortenText(decodeUtf8(bytes), mostNameBytes)) : shortenText(bytes, mostNameBytes);
+}
+
 /** Returns the first names or keys, with long ones shortened. */
 export function selectFirstNames(names: readonly string[]): readonly string[] {
   const first = names.slice(0, mostNames).map((name) => shortenText(name, mostNameBytes));
@@ -29,9 +35,9 @@ export function selectFirstNames(names: readonly string[]): readonly string[] {
   return first;
 }
 
-/** Returns the first names or keys and the number of the others, for a message. */
+/** Returns the first names or keys, escaped, and the number of the others, for a message. */
 export function summarizeNames(names: readonly string[]): string {
-  const first = selectFirstNames(names);
+  const first = selectFirstNames(names.slice(0, mostNames).map((name) => escapeText(name)));
   const more = names.length - first.length;
   return `${first.join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
 }

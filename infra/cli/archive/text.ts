@@ -1,36 +1,13 @@
-/** Formats keys, names and notes. Clients choose their bytes, which must not control a terminal. Pure. */
-import { isUtf8 } from 'node:buffer';
+/** Formats names, times and notes. Keys and names have one character for each byte. Pure. */
+import { decodeUtf8, escapeText, isText, quote } from '#model/reports/usersText.ts';
 import type { ForEachDoubt, Note, Period } from '../../../tasks/recovery/history/log.ts';
 import { bytesText } from '../shared/text.ts';
-
-/** Control characters, and those that are invisible or change the direction of the text. */
-export const unprintable = /(?! )[\p{C}\p{Z}]/gu;
-
-/** @param bytes a string with one character for each byte, as in all functions of this file */
-export const decodeUtf8 = (bytes: string) => Buffer.from(bytes, 'latin1').toString();
-export const isText = (bytes: string) => isUtf8(Buffer.from(bytes, 'latin1'));
-export const escapeAsHex = (bytes: Buffer) => bytes.toString('hex').replaceAll(/../g, '\\x$&');
-
-/** Returns a plain word as it is, and any other in double quotes with `\xNN`. Parentheses are left to remarks. */
-export function quote(bytes: string): string {
-  const escaped = bytes.replaceAll(/["\\]/g, '\\$&');
-  const text = isText(bytes)
-    ? decodeUtf8(escaped).replaceAll(unprintable, (one) => escapeAsHex(Buffer.from(one)))
-    : escaped.replaceAll(/[^ -~]/g, (one) => escapeAsHex(Buffer.from(one, 'latin1')));
-  return /^[^ \\(*]+$/.test(text) ? text : `"${text}"`;
-}
 
 export const clientText = (client: string) => (client === '' ? '(no name)' : quote(client));
 
 /** Returns the field of a JSON object, and also `NAMEBase64` if the bytes are not UTF-8. */
 export function jsonBytes(name: string, bytes: string): Readonly<Record<string, string>> {
   return { [name]: decodeUtf8(bytes), ...(!isText(bytes) && { [`${name}Base64`]: btoa(bytes) }) };
-}
-
-/** JSON.stringify escapes only the first 32 control characters. */
-export function printableJson(value: unknown, indent?: number): string {
-  const escaped = (one: string) => Buffer.from(one, 'utf16le').swap16().toString('hex').replaceAll(/.{4}/g, '\\u$&');
-  return JSON.stringify(value, null, indent).replaceAll(unprintable, (one) => (one === '\n' ? one : escaped(one)));
 }
 
 export const isoText = (atMs: number) => new Date(Math.ceil(atMs)).toISOString();
@@ -52,7 +29,7 @@ const noteTexts: ForEachDoubt<string> = {
 };
 
 export function noteText(note: Note): string {
-  const reason = note.reason === undefined ? '' : ` (${note.reason.replaceAll(unprintable, '?')})`;
+  const reason = note.reason === undefined ? '' : ` (${escapeText(note.reason)})`;
   return `${noteTexts[note.kind].replace('%', periodText(note))}${reason}.`;
 }
 

@@ -1,4 +1,5 @@
 /** Converts the events of the two log groups to one form, and to text. Pure. */
+
 import type { FilteredLogEvent } from '@aws-sdk/client-cloudwatch-logs';
 import {
   type LogLevel,
@@ -8,7 +9,7 @@ import {
   parseObject,
   programmingErrorEvent,
 } from '#model/reports/logLines.ts';
-import { unprintable } from '../archive/text.ts';
+import { escapeText, printableJson } from '#model/reports/usersText.ts';
 
 export interface Entry {
   /** ISO 8601 */
@@ -69,15 +70,10 @@ export function entryText({ time, source, instance, level, message, fields }: En
     ([name, value]) =>
       `${name}=${typeof value === 'string' && /^[^\s"]+$/.test(value) ? value : JSON.stringify(value)}`,
   );
-  return escaped([time, (instance ?? '-').padEnd(19), source.padEnd(5), level.padEnd(5), message, ...pairs].join(' '));
+  const words = [time, (instance ?? '-').padEnd(19), source.padEnd(5), level.padEnd(5), message, ...pairs];
+  return escapeText(words.join(' '), 'json');
 }
 
 export function entryJson(entry: Entry): string {
-  return escaped(JSON.stringify(entry));
-}
-
-/** Writes the characters that a terminal would obey or hide as JSON does. */
-function escaped(text: string): string {
-  const code = (unit: string) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`;
-  return text.replace(unprintable, (one) => one.split('').map(code).join(''));
+  return printableJson(entry);
 }

@@ -1,8 +1,10 @@
 /** `etcd-appliance restore`: reads keys from the archive of a cluster, and can write them to the cluster. */
+
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { GetObjectCommand, S3Client } from '@aws-sdk/client-s3';
 import { SFNClient } from '@aws-sdk/client-sfn';
+import { printableJson } from '#model/reports/usersText.ts';
 import { findExecution } from '../executions/start.ts';
 import { inCommandWords, planInCommandWords } from '../operations/advice.ts';
 import { execute, type Result } from '../operations/execute.ts';
@@ -129,7 +131,7 @@ async function printForScript({ json, typed }: Request, download: Download): Pro
   const printsValues = file === null && (put === undefined || typed.values === true);
   // The keys are not parsed, because the ids of leases have more digits than a JavaScript number.
   if (printsValues || file !== null)
-    await copy(download, json ? `${JSON.stringify(result).slice(0, -1)},"content":` : '');
+    await copy(download, json ? `${printableJson(result).slice(0, -1)},"content":` : '');
   if (json) print(printsValues ? '}\n' : jsonText({ ...result, ...(file !== null && { file }) }));
   if ('keys' in restored)
     say(`${countText(restored.keys, 'key')} ${describeOrigin(restored)}${file === null ? '' : `, in ${file}`}`);

@@ -2,16 +2,15 @@
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { spaceText } from '#model/data/spaceForKeys.ts';
+import { quote, quoteText } from '#model/reports/usersText.ts';
 import type { PutKeys } from '../../../agent/protocol/recovery.ts';
 import type { ExportedSnapshot, RestoredKeys } from '../../../tasks/recovery/tasks.ts';
-import { quote, sizeText } from '../archive/text.ts';
+import { sizeText } from '../archive/text.ts';
 import type { Context } from '../operations/views/view.ts';
 import { labelledLines, type Outcome, type Plan, paragraphs, planLines, sentence } from '../shared/form.ts';
 import { bytesText, countText, table } from '../shared/text.ts';
 
 export type Restored = (RestoredKeys | ExportedSnapshot) & { readonly put?: PutKeys };
-
-const quoteText = (text: string) => quote(Buffer.from(text).toString('latin1'));
 
 /** Says which state the keys have. */
 export function describeOrigin({ at, deletedSince, deletedInRevision }: Restored): string {

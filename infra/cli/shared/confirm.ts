@@ -1,6 +1,8 @@
 /** Asks the operator before a command destroys something. */
+
 import { once } from 'node:events';
 import { createInterface } from 'node:readline/promises';
+import { say } from './invocation.ts';
 import { refusal } from './options.ts';
 
 export const yesOption = { yes: { type: 'boolean', short: 'y' } } as const;
@@ -21,7 +23,7 @@ export async function confirm(plan?: string): Promise<void> {
   const terminal = createInterface({ input: process.stdin, output: process.stderr });
   // Ctrl-C and Ctrl-D close the interface. That rejects the question only if standard error is a terminal.
   const closed = once(terminal, 'close').then(() => '');
-  if (plan !== undefined) process.stderr.write(`${plan}\n`);
+  if (plan !== undefined) say(plan);
   const answer = await Promise.race([terminal.question('Continue? [y/N] ').catch(() => ''), closed]);
   terminal.close();
   if (!/^y(es)?$/i.test(answer.trim())) throw refusal('Cancelled: nothing was changed.');

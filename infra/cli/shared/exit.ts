@@ -1,7 +1,9 @@
 /** Sets the exit code of a command: its result, 2 for invalid options, or 1 after a failure. */
+
 import { classifyFailedCall } from '#model/reports/failedCalls.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { preventExitDeadlock } from '../../../agent/host/exitDeadlock.ts';
+import { say } from './invocation.ts';
 
 const exitCodeOf = (error: Error) => (error instanceof Fault && error.name === 'InvalidInput' ? 2 : 1);
 
@@ -33,7 +35,7 @@ export function exitAfter(command: Promise<number>): void {
       process.exitCode = exitCode;
     },
     (error: Error) => {
-      process.stderr.write(`${errorText(error)}\n`);
+      say(errorText(error));
       process.exitCode = exitCodeOf(error);
     },
   );

@@ -1,5 +1,8 @@
 /** What a command returns after it has checked its options. */
 
+import { escapeLines, printableJson } from '#model/reports/usersText.ts';
+import { escapeAroundColours } from './colour.ts';
+
 export interface Invocation {
   /** State machine that the command starts. */
   readonly machine?: string;
@@ -16,17 +19,17 @@ export function printing(text: string): Invocation {
   return { text, run: async () => print(text) };
 }
 
-/** Writes to standard output, and returns the exit code. */
+/** Writes to standard output, and returns the exit code. Like `say`, it escapes what a message may quote of a client. */
 export function print(text: string, exitCode = 0): number {
-  process.stdout.write(text);
+  process.stdout.write(escapeAroundColours(text));
   return exitCode;
 }
 
 /** Writes a line to standard error, so that standard output has only the result. */
 export function say(line: string): void {
-  process.stderr.write(`${line}\n`);
+  process.stderr.write(`${escapeLines(line)}\n`);
 }
 
 export function jsonText(value: unknown): string {
-  return `${JSON.stringify(value, null, 2)}\n`;
+  return `${printableJson(value, 2)}\n`;
 }

@@ -1,4 +1,5 @@
 /** Shows progress: one line for each step, and on a terminal a status line below them. */
+import { escapeLines, escapeText } from '#model/reports/usersText.ts';
 
 export interface Screen {
   readonly isTerminal: boolean;
@@ -14,14 +15,19 @@ const clear = '\r\x1b[2K';
 
 export function screenOn(stream: NodeJS.WriteStream): Screen {
   if (!stream.isTTY)
-    return { isTerminal: false, say: (text) => void stream.write(`${text}\n`), show: () => {}, end: () => {} };
+    return {
+      isTerminal: false,
+      say: (text) => void stream.write(`${escapeLines(text)}\n`),
+      show: () => {},
+      end: () => {},
+    };
   let shown = '';
   const fitting = () => shown.slice(0, (stream.columns ?? 80) - 1);
   return {
     isTerminal: true,
-    say: (text) => void stream.write(`${clear}${text}\n${fitting()}`),
+    say: (text) => void stream.write(`${clear}${escapeLines(text)}\n${fitting()}`),
     show(status) {
-      shown = status;
+      shown = escapeText(status);
       stream.write(`${clear}${fitting()}`);
     },
     end() {

@@ -1,4 +1,5 @@
 /** Formats times, sizes and tables. Pure. */
+import { escapeText } from '#model/reports/usersText.ts';
 
 /** `42 s`, `3 min 5 s`, `2 h 4 min` */
 export function durationText(ms: number): string {
@@ -55,7 +56,15 @@ export function table(rows: readonly (readonly string[])[]): readonly string[] {
 
 /** Quotes the words for a shell where that is necessary. */
 export function shellWords(words: readonly string[]): string {
-  return words.map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)).join(' ');
+  return words.map(quoteForShell).join(' ');
+}
+
+/** Unprintable characters are escaped in `$'...'` of bash and zsh. Another shell still sees one quoted word. */
+function quoteForShell(word: string): string {
+  // zsh replaces `=NAME` with the path of that program.
+  if (/^(?!=)[\w@%+=:,./-]+$/.test(word)) return word;
+  if (escapeText(word) === word) return `'${word.replaceAll("'", "'\\''")}'`;
+  return `$'${escapeText(word.replaceAll(/['\\!]/g, (sign) => `\\x${sign.charCodeAt(0).toString(16)}`))}'`;
 }
 
 /** Escapes a text for HTML or XML, also inside an attribute. */

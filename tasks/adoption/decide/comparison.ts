@@ -4,6 +4,7 @@ import { mebibyte } from '#model/data/volumeSpace.ts';
 import { areSecure } from '#model/dns/addresses.ts';
 import { describeUnfitFlags, type Flags, largestRequestBytes, splitFlag } from '#model/process/flags.ts';
 import { compactsHistory, largestQuotaMiB } from '#model/process/tuning.ts';
+import { quoteText } from '#model/reports/usersText.ts';
 import { judgeLayout, spreadEvenly } from '#model/rules/layout.ts';
 import { getMinorFacts } from '#model/versions/minors.ts';
 import type { SurveyedMember } from '../../../agent/protocol.ts';
@@ -101,7 +102,7 @@ export function whyValueDoesNotFit(facts: AdoptionFacts, members: readonly Surve
   const { key = '', bytes = 0 } = facts.values?.largest ?? {};
   const limit = findNewLimit(requestLimit, describeSides(facts, members));
   if (bytes <= limit || facts.ignore.includes('limits')) return null;
-  return `the key ${key} has ${bytes} bytes with its value, and maxRequestBytes is ${limit}, so clients could no longer update it: raise that and deploy, or add --ignore limits`;
+  return `the key ${quoteText(key)} has ${bytes} bytes with its value, and maxRequestBytes is ${limit}, so clients could no longer update it: raise that and deploy, or add --ignore limits`;
 }
 
 function describeSides(facts: AdoptionFacts, members: readonly SurveyedMember[]): Sides {
@@ -175,8 +176,8 @@ function parseSeconds(duration: string): number {
 function describeLargestValue(sides: Sides): Finding {
   const { keys, largest, problem } = sides.facts.values ?? { keys: 0, problem: 'they were not requested' };
   const limit = findNewLimit(requestLimit, sides);
-  const comparison = `largest of ${keys} values: ${largest?.bytes} bytes with its key ${largest?.key}`;
-  const warnings = `The key ${largest?.key} is larger than maxRequestBytes (${limit}). Clients can read and delete it, but not update it.`;
+  const comparison = `largest of ${keys} values: ${largest?.bytes} bytes with its key ${quoteText(largest?.key ?? '')}`;
+  const warnings = `The key ${quoteText(largest?.key ?? '')} is larger than maxRequestBytes (${limit}). Clients can read and delete it, but not update it.`;
   const toCheck = `No value may be larger than maxRequestBytes (${limit}). The plan has only read ${keys} keys: ${problem}.`;
   return {
     ...(keys > 0 && { comparison }),

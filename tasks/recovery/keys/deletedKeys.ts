@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ArchiveRecord } from '#model/formats/archive.ts';
 import type { Damage } from '#model/record/recoveryRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
+import { encodeUtf8 } from '#model/reports/usersText.ts';
 import { noLease, prefixRange, requestedRange } from '#storage/apply/requests.ts';
 import { getDatabasePath } from '#storage/bbolt/database.ts';
 import { unpackMember } from '#storage/dataArchive.ts';
@@ -24,8 +25,6 @@ import type { CheckedKeys, RestoredKeys } from '../tasks.ts';
 import { type DeletionSearch, type Deletions, findDeletions } from './findDeletions.ts';
 import { storeKeys } from './keysFile.ts';
 import { getReachedMs, judgeUndo, listReplayDoubts } from './undoDoubts.ts';
-
-const toBytes = (text: string) => Buffer.from(text).toString('latin1');
 
 /**
  * Stores the deleted keys in the bucket. If the archive does not tell all deletions, the result says so in `incomplete`.
@@ -48,8 +47,8 @@ export async function readDeletedKeys(request: CheckedKeys & KeyRange, object: s
       revision,
       // The deletion can be older than the end of that backup's upload.
       beginsWithBackup: deletedSince === undefined,
-      range: 'key' in request ? requestedRange(toBytes(request.key)) : prefixRange(toBytes(request.prefix)),
-      client: deletedBy === undefined ? undefined : toBytes(deletedBy),
+      range: 'key' in request ? requestedRange(encodeUtf8(request.key)) : prefixRange(encodeUtf8(request.prefix)),
+      client: deletedBy === undefined ? undefined : encodeUtf8(deletedBy),
     });
     warnings.push(...judgeDoubts(doubts, request.ignore));
     const {

@@ -6,6 +6,7 @@
  */
 
 import { Fault } from '#model/reports/faults.ts';
+import { summarizeNames } from '#model/reports/shortTexts.ts';
 import { getHopFacts } from '#model/versions/hops.ts';
 import { compareVersions, isOlderMinor, type Minor, parseMinor } from '#model/versions/versions.ts';
 import { type MemberSurvey, toReports } from '../../cluster/decide/clusterFacts.ts';
@@ -51,7 +52,10 @@ function refuse(reasons: readonly string[]): Fault {
 function refuseNewV2Keys({ surveys, upgrade }: UpgradeFacts, { deletesV2Keys }: Hop): void {
   const keys = surveys.find(({ survey }) => survey?.v2Keys?.length)?.survey?.v2Keys;
   if (keys == null || deletesV2Keys || upgrade?.current?.v2Counts === undefined) return;
-  throw new Fault('V2ApiInUse', `a client has written ${keys.join(', ')} through the v2 API since the hop was planned`);
+  throw new Fault(
+    'V2ApiInUse',
+    `a client has written ${summarizeNames(keys)} through the v2 API since the hop was planned`,
+  );
 }
 
 function listBrokenConditions(facts: UpgradeFacts, hop: Hop, into: Minor): readonly string[] {

@@ -5,6 +5,7 @@
  * agent/model/versions/hops.ts has what each minor requires. This file turns that into refusals (`listRefusedGates`), into
  * stops before the hop (`planPreparingStops`), and into the checks that workflows/upgradeHop.ts runs (`buildHop`).
  */
+import { summarizeNames } from '#model/reports/shortTexts.ts';
 import { chooseLadderSnapshotCount, getHopFacts, nextMinor, type Sourced, whyKnownBad } from '#model/versions/hops.ts';
 import { latestPatch, needsV2Flag } from '#model/versions/minors.ts';
 import {
@@ -141,7 +142,7 @@ export function listRefusedGates(facts: LadderFacts, into: Minor): string[] {
   const refusals: string[] = [];
   if (emptyV2Store !== undefined && v2Keys !== null && v2Keys.length > 0 && !deletesV2Keys)
     refusals.push(
-      `the v2 store contains ${v2Keys.join(', ')}, but ${emptyV2Store.reason} (${emptyV2Store.source}): move their clients and the keys that are still needed to the v3 API, then start again with "v2Keys": "delete". Or choose a target up to 3.5`,
+      `the v2 store contains ${summarizeNames(v2Keys)}, but ${emptyV2Store.reason} (${emptyV2Store.source}): move their clients and the keys that are still needed to the v3 API, then start again with "v2Keys": "delete". Or choose a target up to 3.5`,
     );
   if (authOff !== undefined && authEnabled)
     refusals.push(

@@ -1,5 +1,6 @@
 /** The words for clients that use the v2 API, or may use it. Pure. */
 
+import { summarizeNames } from '#model/reports/shortTexts.ts';
 import type { V2Use } from '#model/reports/v2Use.ts';
 
 const override = 'To turn the API off although its clients then fail, add "ignoreV2Clients": true';
@@ -22,7 +23,7 @@ export function describeV2Use(uses: readonly V2Use[], changedKeys: readonly stri
 
 function describeChanges(keys: readonly string[] | null): string {
   if (keys === null) return 'It is unknown which keys have changed';
-  return keys.length === 0 ? 'No key has changed' : `These keys have changed: ${keys.join(', ')}`;
+  return keys.length === 0 ? 'No key has changed' : `These keys have changed: ${summarizeNames(keys)}`;
 }
 
 export function describeUnknownV2Use(reasons: readonly string[]): string {

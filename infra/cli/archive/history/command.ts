@@ -21,7 +21,7 @@ import { createBursts } from './bursts.ts';
 import { type Format, jsonFormat, terminalFormat, textFormat } from './formats.ts';
 import { createPrefixSearch, type PrefixSearch } from './nearPrefix.ts';
 import { reportRecentDeletions } from './recentDeletions.ts';
-import { canUndoBursts, describeBurstUndo, prepareUndo, type Undo, writeBurstUndo } from './undo.ts';
+import { canNameClient, canUndoBursts, describeBurstUndo, prepareUndo, type Undo, writeBurstUndo } from './undo.ts';
 
 const usage = `Usage: ${commandLine('history')} KEY [options]
        ${commandLine('history')} --prefix PREFIX [options]
@@ -105,6 +105,7 @@ async function printHistory(
   /** Scripts get these commands on standard error, beside the command of each deletion. */
   function endBursts(nowMs: number): void {
     for (const burst of bursts?.takeEnded(nowMs) ?? []) {
+      if (!canNameClient(burst.client)) continue;
       const undo = writeBurstUndo(burst, location, shownKeys);
       if (format.describeBurst === undefined) session.report(describeBurstUndo(undo));
       else text += format.describeBurst(undo);
@@ -124,7 +125,8 @@ async function printHistory(
     const deletions = bursts?.add(client, when, true) ?? 0;
     const undo = writeUndo(change, when);
     const isSmall = undo.undoAll === undefined && request.every((one) => one.kind === 'put' || isOneKey(one));
-    const isLeftToBurst = isSmall && deletions > mostOwnCommands && format.describeBurst !== undefined;
+    const isLeftToBurst =
+      isSmall && deletions > mostOwnCommands && canNameClient(client) && format.describeBurst !== undefined;
     last = { request, undo: isLeftToBurst ? null : undo };
     return last.undo;
   }

@@ -1,5 +1,8 @@
 /** Formats a history piece by piece, since it can be larger than the memory. Pure. */
+
 import { farApartMs } from '#model/data/timeline.ts';
+import { shortenBytes } from '#model/reports/shortTexts.ts';
+import { printableJson, quote } from '#model/reports/usersText.ts';
 import type { Change } from '#storage/apply/apply.ts';
 import { isOneKey, noLease, prefixRange, type Range } from '#storage/apply/requests.ts';
 import type { Note, Period } from '../../../../tasks/recovery/history/log.ts';
@@ -14,8 +17,6 @@ import {
   noteText,
   periodJson,
   periodText,
-  printableJson,
-  quote,
   sizeText,
   timeText,
 } from '../text.ts';
@@ -70,9 +71,11 @@ export function jsonFormat(period: Period, withValues: boolean): Format {
   };
 }
 
+/** Long ends are shortened, because each key of a deletion repeats them. */
 export function rangeText(range: Range): string {
-  if (prefixRange(range.key).end === range.end) return `prefix ${quote(range.key)}`;
-  return `all keys from ${quote(range.key)}${isOpenEnded(range) ? '' : ` to before ${quote(range.end)}`}`;
+  const first = quote(shortenBytes(range.key));
+  if (prefixRange(range.key).end === range.end) return `prefix ${first}`;
+  return `all keys from ${first}${isOpenEnded(range) ? '' : ` to before ${quote(shortenBytes(range.end))}`}`;
 }
 
 const rowText = (time: string, client: string, kind: string, rest: string) =>

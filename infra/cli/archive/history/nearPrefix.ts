@@ -1,6 +1,6 @@
 /** Finds the prefix that the operator has probably meant, if a history has no change. */
+import { decodeUtf8 } from '#model/reports/usersText.ts';
 import { shellWords } from '../../shared/text.ts';
-import { decodeUtf8 } from '../text.ts';
 
 export interface PrefixSearch {
   /** Takes the key of a change that the history does not show. */

@@ -4,11 +4,12 @@
  */
 
 import { farApartMs } from '#model/data/timeline.ts';
+import { quote } from '#model/reports/usersText.ts';
 import { isOneKey, overlap, type Range } from '#storage/apply/requests.ts';
 import { readRequests } from '../../../../tasks/recovery/history/changes.ts';
 import type { Period } from '../../../../tasks/recovery/history/log.ts';
 import type { Session } from '../session.ts';
-import { clientText, periodText, quote, timeText } from '../text.ts';
+import { clientText, periodText, timeText } from '../text.ts';
 import { rangeText } from './formats.ts';
 
 /** The replay of a shorter period takes only seconds. */

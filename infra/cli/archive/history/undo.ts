@@ -1,12 +1,13 @@
 /** Writes the `restore` commands that undo a deletion. */
 
+import { decodeUtf8, encodeUtf8, isText } from '#model/reports/usersText.ts';
 import type { Change } from '#storage/apply/apply.ts';
 import { isOneKey, prefixRange, type Range, requestedRange, type Write } from '#storage/apply/requests.ts';
 import { type Bucket, listBackups, readDescription } from '../../../../tasks/recovery/history/bucket.ts';
 import type { Period, Stretch } from '../../../../tasks/recovery/history/log.ts';
 import { type ClusterLocation, commandFor } from '../../shared/clusterLocation.ts';
 import { shellWords } from '../../shared/text.ts';
-import { clientText, decodeUtf8, escapeAsHex, isoText, isText, unprintable } from '../text.ts';
+import { clientText, isoText } from '../text.ts';
 import type { Burst } from './bursts.ts';
 
 export interface Undo {
@@ -49,6 +50,9 @@ export async function prepareUndo(bucket: Bucket, location: ClusterLocation, sho
 /** Returns whether a command for a period can select just the keys that are shown. */
 export const canUndoBursts = (shownKeys: Range): boolean => !chooseScope(shownKeys).isWider;
 
+/** Returns whether `--deleted-by` can name a client. */
+export const canNameClient = (client: string): boolean => findTypablePrefix(client) === client;
+
 export interface BurstUndo extends Period {
   /** Such as `31 deletions of cleaner`. */
   readonly what: string;
@@ -71,7 +75,7 @@ const writePeriod = ({ fromMs, toMs }: Period) => `--deleted-since ${isoText(fro
 
 /** @param bytes of a text */
 function writeOption(name: string, bytes: string): string {
-  return `${name}${bytes.startsWith('-') ? '=' : ' '}${quoteForShell(decodeUtf8(bytes))}`;
+  return `${name}${bytes.startsWith('-') ? '=' : ' '}${shellWords([decodeUtf8(bytes)])}`;
 }
 
 /**
@@ -91,19 +95,31 @@ async function readRevisionLimits(bucket: Bucket): Promise<ReadonlyMap<string, n
   return limits;
 }
 
-/** `restore` takes a key or a prefix, as UTF-8 without a zero byte. Returns the narrowest that covers a range. */
+/** The state of an execution has at most 256 KiB, with its input twice, and JSON can need six bytes for one of a key. */
+const mostTypedBytes = 16_384;
+
+function countCommonBytes(one: string, other: string): number {
+  let count = 0;
+  while (count < one.length && one[count] === other[count]) count++;
+  return count;
+}
+
+/** Returns the longest prefix that `restore` takes in an option: UTF-8 without a zero byte. */
+function findTypablePrefix(bytes: string): string {
+  const [first = ''] = bytes.slice(0, mostTypedBytes).split('\0', 1);
+  // Decoding replaces the first invalid bytes, so the common part ends within that character.
+  let prefix = first.slice(0, countCommonBytes(first, encodeUtf8(decodeUtf8(first))));
+  while (!isText(prefix)) prefix = prefix.slice(0, -1);
+  return prefix;
+}
+
+/** Returns the narrowest key or prefix for `restore` that covers a range. */
 function chooseScope(range: Range): { readonly option: string; readonly isWider: boolean } {
-  let [prefix = ''] = range.key.split('\0');
-  while (!isText(prefix) || prefixRange(prefix).end < range.end) prefix = prefix.slice(0, -1);
+  // The end of a prefix's range differs from the prefix in the last byte.
+  let prefix = findTypablePrefix(range.key.slice(0, countCommonBytes(range.key, range.end) + 1));
+  while (prefixRange(prefix).end < range.end) prefix = findTypablePrefix(prefix.slice(0, -1));
   const isKey = isOneKey(range) && prefix === range.key;
   const isPrefix = [prefix, prefix || '\0'].includes(range.key) && prefixRange(prefix).end === range.end;
   const option = writeOption(isKey ? '--key' : '--prefix', prefix);
   return { option, isWider: !isKey && !isPrefix };
-}
-
-/** Unprintable characters are escaped in `$'...'` of bash and zsh. Another shell still sees one quoted word. */
-function quoteForShell(text: string): string {
-  if (text.search(unprintable) < 0) return shellWords([text]);
-  const escapeCharacter = (one: string) => escapeAsHex(Buffer.from(one));
-  return `$'${text.replaceAll(/['\\!]/g, escapeCharacter).replaceAll(unprintable, escapeCharacter)}'`;
 }

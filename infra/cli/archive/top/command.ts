@@ -1,5 +1,7 @@
 /** `etcd-appliance top`: shows which prefixes and clients fill the database. */
+
 import { Readable } from 'node:stream';
+import { printableJson } from '#model/reports/usersText.ts';
 import { clusterUsage, locationOf } from '../../shared/clusterLocation.ts';
 import { outcomeText } from '../../shared/form.ts';
 import { type Invocation, printing, say } from '../../shared/invocation.ts';
@@ -15,7 +17,6 @@ import {
   type Session,
   withArchive,
 } from '../session.ts';
-import { printableJson } from '../text.ts';
 import { drawPage } from './page.ts';
 import { readSize, readTraffic, type TrafficReport } from './reports.ts';
 import {

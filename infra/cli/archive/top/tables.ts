@@ -1,4 +1,5 @@
 /** Formats the reports of `top` as tables, for the terminal and the page, and as JSON. Pure. */
+import { quote } from '#model/reports/usersText.ts';
 import { commandLine } from '../../shared/options.ts';
 import { countText, table } from '../../shared/text.ts';
 import {
@@ -10,7 +11,6 @@ import {
   noteText,
   periodJson,
   periodText,
-  quote,
   sizeText,
   timeText,
 } from '../text.ts';

@@ -44,6 +44,17 @@ test('a deletion with an unknown outcome gets no command that writes', async () 
   expect(commands).toEqual({ read: expect.not.stringContaining('--put') });
 });
 
+test.each([
+  ['a binary key', `/zk/${'\xff\x80'.repeat(700_000)}`, '--prefix /zk/ '],
+  ['a key that ends within a character', '/zk/\xc3\xa4\xef\xbf', "--prefix '/zk/ä' "],
+  ['a key that no input can hold', `/${'k'.repeat(1_400_000)}`, '--prefix /kkk'],
+])('%s with a lease gets a command that can be typed', async (_, key, scope) => {
+  const { request: __, ...change } = deletion(key, 2);
+  const { read = '' } = (await prepareAfterRecovery())({ ...change, kind: 'lease-end', write: null }, when);
+  // Linux: MAX_ARG_STRLEN
+  expect([read.includes(scope), read.length < 131_072]).toEqual([true, true]);
+});
+
 test('the end of a history has the largest deletion, also after many small ones', () => {
   const format = textFormat(when, false);
   const large = { undo: 'the large one' };
