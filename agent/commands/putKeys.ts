@@ -1,7 +1,7 @@
 /** Writes keys from the archive back to the cluster, as a client does. */
-import { decideKeyOutcome, type KeyOutcome, needsWrite, type PutOptions } from '#model/data/restoredKeys.ts';
+
+import { decideKeyOutcome, keepsCurrent, needsWrite, type PutOptions } from '#model/data/restoredKeys.ts';
 import {
-  type Demand,
   noDemand,
   spaceRefusal,
   spaceWarnings,
@@ -9,28 +9,35 @@ import {
   unknownQuotaRefusal,
   withKey,
 } from '#model/data/spaceForKeys.ts';
+import { describeUnfitFlags, largestRequestBytes } from '#model/process/flags.ts';
 import { Fault } from '#model/reports/faults.ts';
+import { shortenBytes } from '#model/reports/shortTexts.ts';
+import { quote } from '#model/reports/usersText.ts';
 import { connectToRunningEtcd } from '../clients/etcd/currentClient.ts';
 import { hasLease, type KeyServer, readKey, type StoredKey } from '../clients/etcd/etcdKeys.ts';
-import { measurePut, readTransactionLimits, type TransactionLimits } from '../clients/etcd/etcdTransactions.ts';
+import {
+  exceedsRequest,
+  ifTooLarge,
+  measurePut,
+  readTransactionLimits,
+  type TransactionLimits,
+} from '../clients/etcd/etcdTransactions.ts';
 import { describeError, fallBackTo } from '../host/errors.ts';
 import type { PutKeys } from '../protocol/recovery.ts';
 import type { Commands } from '../protocol.ts';
 import type { CommandContext } from './commandContext.ts';
 import { type FileKey, readBatches } from './keys/keysFile.ts';
+import { createTally, type Tally } from './keys/keysTally.ts';
 import { type Compared, type KeyWriter, openKeyWriter } from './keys/keyWriter.ts';
-import { createRetry, type Retry } from './keys/retries.ts';
+import { canRepetitionSucceed, createRetry, LastingFailure, type Retry } from './keys/retries.ts';
 import { createSpaceWatch, type SpaceWatch } from './spaceWatch.ts';
 
 const callMs = 3_000;
-/** Run Command returns at most 24,000 characters, and JSON can need six for one of a key. */
-const [listedKeys, listedLength] = [20, 150];
-/** What is left of those characters for the list of missing keys. */
-const missingListLength = 3_500;
 
 /**
  * Compares all keys first, and writes those that differ only if they fit: in the order of the keys, in as few transactions
  * as etcd allows. Can be repeated. Keys that the first attempt has written then count as unchanged, or as kept.
+ * A key that is too large for a request, or for the space that is left, holds back no other.
  * @throws Fault `PreflightFailed` if they do not fit, or the quota is unknown; `CommandFailed` with the number of written keys
  */
 export async function putKeys(
@@ -46,8 +53,10 @@ export async function putKeys(
     const message = describeError(error);
     const { written } = progress.result();
     const extent = written === 0 ? 'no key was' : `${written} of ${planned.result().written} keys were`;
-    const text = `${extent} written: ${message}. The same request can be repeated, and skips the keys that are right`;
-    throw new Fault('CommandFailed', text);
+    const advice = canRepetitionSucceed(error)
+      ? '. The same request can be repeated, and skips the keys that are right'
+      : '';
+    throw new Fault('CommandFailed', `${extent} written: ${message}${advice}`);
   };
   const { place, limits } = await retry(() => connect(context.identity.address)).catch(stopped);
   const writer = await openKeyWriter(object, { place, limits, options, retry }).catch(stopped);
@@ -55,11 +64,10 @@ export async function putKeys(
   /** Yields the keys that have to be written, and counts the others. */
   async function* findDue(tally: Tally): AsyncGenerator<Compared> {
     for await (const batch of readBatches(context.download, object))
-      for (const one of await retry(() => Promise.all(batch.map((key) => compare(place, key, options))))) {
-        if (!needsWrite(one.outcome)) tally.add(one);
-        // A client has changed it since.
-        else if (writer.hasHandled(one)) tally.add({ ...one, outcome: 'kept' });
-        else yield one;
+      for (const one of await retry(() => Promise.all(batch.map((key) => compare(key, { place, limits, options }))))) {
+        const outcome = needsWrite(one.outcome) ? writer.findEarlierOutcome(one) : one.outcome;
+        if (outcome === null) yield one;
+        else tally.add({ ...one, outcome });
       }
   }
 
@@ -70,8 +78,25 @@ export async function putKeys(
 
   /** Compares again, since clients have written meanwhile. */
   async function writeAll(): Promise<void> {
-    for await (const keys of fillTransactions(findDue(progress), limits))
-      await writeFitting(keys, { writer, watch, retry, tally: progress });
+    const writing: Writing = { writer, watch, retry, tally: progress, unfit: null };
+    for await (const keys of fillTransactions(findDue(progress), limits)) await writeFitting(keys, writing);
+    if (writing.unfit === null) return;
+    const { key, shortage } = writing.unfit;
+    throw new LastingFailure(
+      `the key ${quote(shortenBytes(atob(key.key)))} does not fit, nor does any other of that size or more: ${shortage}. The same request then writes the rest`,
+    );
+  }
+
+  function summarize(tally: Tally): PutKeys {
+    const neededRequestBytes = tally.neededRequestBytes();
+    const canBeSet =
+      neededRequestBytes <= largestRequestBytes &&
+      describeUnfitFlags(place.version, [`max-request-bytes=${neededRequestBytes}`]).length === 0;
+    return {
+      ...tally.result(),
+      ...(options.withLeases && { withLeases: true }),
+      ...(neededRequestBytes > 0 && canBeSet && { neededRequestBytes }),
+    };
   }
 
   async function restore(): Promise<PutKeys> {
@@ -80,13 +105,13 @@ export async function putKeys(
     const refusal = spaceRefusal(space) ?? unknownQuotaRefusal(capacities);
     const warnings = [...(refusal === null ? [] : [refusal]), ...spaceWarnings(space)];
     const warned = warnings.length > 0 && { warnings };
-    const missing = options.onlyMissing && planned.missing.length > 0 && { missing: planned.missing };
+    const missing = options.onlyMissing && planned.name('missing');
     if (options.dryRun)
-      return { ...planned.result(), ...missing, written: 0, dryRun: true, ...(space && { space }), ...warned };
-    if (planned.result().written === 0) return { ...planned.result(), transactions: writer.countTransactions() };
+      return { ...summarize(planned), ...missing, written: 0, dryRun: true, ...(space && { space }), ...warned };
+    if (planned.result().written === 0) return { ...summarize(planned), transactions: writer.countTransactions() };
     if (refusal !== null && !isForced) throw new Fault('PreflightFailed', `no key was written: ${refusal}`);
     await writeAll().catch(stopped);
-    return { ...progress.result(), transactions: writer.countTransactions() };
+    return { ...summarize(progress), transactions: writer.countTransactions() };
   }
 
   // A progress key that stays does no harm, so it changes no outcome.
@@ -123,13 +148,21 @@ interface Writing {
   readonly watch: SpaceWatch;
   readonly retry: Retry;
   readonly tally: Tally;
+  /** The smallest key for which the space was short. Only smaller ones are still tried. */
+  unfit: { readonly key: StoredKey; readonly shortage: string } | null;
 }
 
 /** Halves a transaction for which the space is short, or which a member with lower limits than the known ones rejects. */
-async function writeFitting(keys: readonly Compared[], writing: Writing): Promise<void> {
-  const { writer, watch, retry, tally } = writing;
+async function writeFitting(due: readonly Compared[], writing: Writing): Promise<void> {
+  const { writer, watch, retry, tally, unfit } = writing;
+  const keys = unfit === null ? due : due.filter(({ restored }) => measurePut(restored) < measurePut(unfit.key));
+  const [first] = keys;
+  if (first === undefined) return;
   const shortage = await retry(() => watch.findShortage(demandOf(keys)));
-  if (shortage !== null && keys.length === 1) throw new Error(shortage);
+  if (shortage !== null && keys.length === 1) {
+    writing.unfit = { key: first.restored, shortage };
+    return writer.leaveOut(first);
+  }
   const left = shortage === null ? await writer.write(keys, tally.add) : keys;
   if (left.length === 0) return watch.noteWritten(demandOf(keys));
   const half = Math.ceil(left.length / 2);
@@ -139,40 +172,24 @@ async function writeFitting(keys: readonly Compared[], writing: Writing): Promis
 
 const demandOf = (keys: readonly Compared[]) => keys.map(({ restored }) => restored).reduce(withKey, noDemand);
 
-const formatKey = ({ key }: StoredKey): string => Buffer.from(key, 'base64').toString().slice(0, listedLength);
-
-type Tally = ReturnType<typeof createTally>;
-
-function createTally() {
-  const counts: Record<KeyOutcome, number> = { created: 0, overwritten: 0, unchanged: 0, kept: 0, skipped: 0 };
-  const differing: { readonly position: number; readonly text: string }[] = [];
-  const missing: string[] = [];
-  let demand = noDemand;
-  return {
-    missing,
-    add({ restored, outcome, position }: Compared): void {
-      counts[outcome]++;
-      if (needsWrite(outcome)) demand = withKey(demand, restored);
-      if ((outcome === 'overwritten' || outcome === 'kept') && differing.length < listedKeys)
-        differing.push({ position, text: formatKey(restored) });
-      if (outcome === 'created' && counts.created <= listedKeys && JSON.stringify(missing).length < missingListLength)
-        missing.push(formatKey(restored));
-    },
-    demand: (): Demand => demand,
-    result: (): PutKeys => ({
-      written: counts.created + counts.overwritten,
-      ...counts,
-      differing: differing.sort((one, other) => one.position - other.position).map(({ text }) => text),
-    }),
-  };
+interface Comparison {
+  readonly place: KeyServer;
+  readonly limits: TransactionLimits;
+  readonly options: PutOptions;
 }
 
-async function compare(place: KeyServer, key: FileKey, options: PutOptions): Promise<Compared> {
+async function compare(key: FileKey, { place, limits, options }: Comparison): Promise<Compared> {
   const { restored } = key;
   const { lease } = restored;
   if (lease !== undefined && !options.withLeases) return { ...key, outcome: 'skipped', modified: '0' };
-  const current = await readKey(place, restored.key);
+  // Under a lowered limit, etcd can reject even the read of a long key.
+  const current = await readKey(place, restored.key).catch(ifTooLarge('tooLarge'));
+  if (current === 'tooLarge') return { ...key, outcome: 'tooLarge', modified: '0' };
   const modified = current?.mod_revision ?? '0';
-  if (current !== null) return { ...key, outcome: decideKeyOutcome(current, restored, options), modified };
-  return { ...key, outcome: lease === undefined || (await hasLease(place, lease)) ? 'created' : 'skipped', modified };
+  if (current === null && lease !== undefined && !(await hasLease(place, lease)))
+    return { ...key, outcome: 'skipped', modified };
+  const outcome = current === null ? 'created' : decideKeyOutcome(current, restored, options);
+  const request = keepsCurrent(restored, options) ? 'create' : 'put';
+  const isTooLarge = needsWrite(outcome) && exceedsRequest(restored, request, limits);
+  return { ...key, outcome: isTooLarge ? 'tooLarge' : outcome, modified };
 }

@@ -1,7 +1,7 @@
 /** The commands of RecoverCluster and RestoreKeys, with input and result. */
 
 import * as v from 'valibot';
-import type { KeyOutcome, PutOptions } from '#model/data/restoredKeys.ts';
+import type { KeyList, KeyOutcome, PutOptions } from '#model/data/restoredKeys.ts';
 import type { Space } from '#model/data/spaceForKeys.ts';
 import type { StoredMemberData } from '#model/record/recoveryRecord.ts';
 import { type Declarations, type FieldsOf, matching, option, returns, timeoutMs } from './declaration.ts';
@@ -26,17 +26,23 @@ export const recoveryCommands = {
   },
 } satisfies Declarations;
 
-/** Numbers of keys. */
-export interface PutKeys extends Readonly<Partial<Record<KeyOutcome, number>>> {
+/**
+ * The first keys of each list, as text, with long ones shortened. A list with a key that is not UTF-8 also has the same
+ * keys in base64. Agents up to 2.0 have only `missing` and `differing`.
+ */
+export type NamedKeys = Readonly<Partial<Record<KeyList | `${KeyList}Base64`, readonly string[]>>>;
+
+/** Numbers of keys. `tooLarge` is absent if there is none. */
+export interface PutKeys extends Readonly<Partial<Record<KeyOutcome, number>>>, NamedKeys {
   /** 0 in a dry run. */
   readonly written: number;
   readonly skipped: number;
   /** In how many transactions the keys were written. Absent in a dry run, and from agents up to 1.4. */
   readonly transactions?: number;
-  /** The first keys that are overwritten or kept, as text. */
-  readonly differing?: readonly string[];
-  /** Only in a dry run with `onlyMissing`: the first keys that would be created, as text. */
-  readonly missing?: readonly string[];
+  /** Only if the option was set, so that the leases of the skipped keys have ended. */
+  readonly withLeases?: true;
+  /** The `maxRequestBytes` with which the keys that are too large can be written. Absent if that setting cannot have it. */
+  readonly neededRequestBytes?: number;
   readonly dryRun?: true;
   /** Only in a dry run: what the keys need, and what is free. */
   readonly space?: Space;

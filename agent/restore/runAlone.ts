@@ -1,4 +1,5 @@
 /** Runs etcd with restored data, where no client finds it. */
+
 import { spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
@@ -6,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { clientPort } from '#model/dns/addresses.ts';
 import { buildEtcdArguments, type TlsFiles } from '#model/process/arguments.ts';
 import { findExitReason } from '#model/process/exits.ts';
+import { largestRequestBytes } from '#model/process/flags.ts';
 import { buildMetricsArguments } from '#model/process/monitoring.ts';
 import { getMinorFacts } from '#model/versions/minors.ts';
 import { compareVersions } from '#model/versions/versions.ts';
@@ -41,6 +43,8 @@ const stopMs = 60_000;
 const keptLogCharacters = 256 * 1024;
 /** Before, `--unsafe-no-fsync` is missing or does not even write the log (CHANGELOG-3.4: pull request 12751). */
 const skipsSyncFrom = '3.4.16';
+/** The first release with `--max-request-bytes`. */
+const limitsRequestsFrom = '3.2.10';
 
 /**
  * Runs etcd on a random loopback address until it has applied all entries of its log and `use` has ended. This also
@@ -64,6 +68,8 @@ export async function runAlone<Result>(
   args.push(...buildMetricsArguments(version, address));
   // etcd commits its database for each revoked lease in the log, and for each deleted user or role.
   if (compareVersions(version, skipsSyncFrom) >= 0) args.push('--unsafe-no-fsync');
+  // A request for the next page of keys contains the last key, which can be as long as the cluster has allowed.
+  if (compareVersions(version, limitsRequestsFrom) >= 0) args.push(`--max-request-bytes=${largestRequestBytes}`);
   // The database may be larger than etcd's default allows.
   if (getMinorFacts(version).dataApi === 'v3') args.push(`--quota-backend-bytes=${quotaBytes}`);
   // Ends etcd if this process is killed.

@@ -143,11 +143,14 @@ export async function createKey(
 /** etcd's error (rpctypes: ErrGRPCLeaseNotFound). */
 const noLease = /requested lease not found/;
 
-/** Returns whether a lease exists, without renewing it. From 3.1 on. Throws like `putKey`. */
+/** gRPC's `Unimplemented`. */
+const unknownMethod = /"code": ?12\b/;
+
+/** Returns whether a lease is known to exist, without renewing it. etcd 3.0 cannot tell. Throws like `putKey`. */
 export async function hasLease(place: KeyServer, lease: string): Promise<boolean> {
   const path = '/kv/lease/timetolive';
   const answer = await callEtcd({ ...place, path, body: { ID: lease }, timeoutMs: callMs });
-  if (answer.status >= 400 && noLease.test(answer.body)) return false;
+  if (answer.status >= 400 && (noLease.test(answer.body) || unknownMethod.test(answer.body))) return false;
   return Number(requireSuccess(answer, path).grantedTTL ?? 0) > 0;
 }
 

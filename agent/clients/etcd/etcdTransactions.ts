@@ -16,6 +16,8 @@ export interface TransactionLimits {
   readonly keys: number;
   /** For the sum of `measurePut`. */
   readonly bytes: number;
+  /** The member's `--max-request-bytes`; null: unknown. */
+  readonly requestBytes: number | null;
   /** Most operations in a nested transaction; null: the cluster has no nested transactions. */
   readonly branches: number | null;
 }
@@ -38,19 +40,42 @@ export async function readTransactionLimits(
   address: string,
   clusterVersion: string | null,
 ): Promise<TransactionLimits> {
-  const flags = new Map((await readCommandLine(address, callMs))?.map(splitFlag));
-  const bytes = Math.min(Number(flags.get('--max-request-bytes') ?? usualRequestBytes), mostBytes) - reservedBytes;
+  const commandLine = await readCommandLine(address, callMs);
+  const flags = new Map(commandLine?.map(splitFlag));
+  const limit = Number(flags.get('--max-request-bytes') ?? usualRequestBytes);
+  const sizes = { bytes: Math.min(limit, mostBytes) - reservedBytes, requestBytes: commandLine && limit };
   const operations = Math.min(Number(flags.get('--max-txn-ops') ?? usualOperations), usualOperations);
   // Every member has to apply the transaction (CHANGELOG-3.3: nested transactions).
   if (clusterVersion === null || compareVersions(clusterVersion, '3.3.0') < 0)
-    return { keys: operations - 1, bytes, branches: null };
+    return { keys: operations - 1, ...sizes, branches: null };
   const branches = Math.floor((operations - otherOperations) / levels);
-  return { keys: branches ** levels, bytes, branches };
+  return { keys: branches ** levels, ...sizes, branches };
 }
 
 /** Returns the bytes that a key takes in a transaction: its comparison and its put, with their tags and lengths. */
 export function measurePut({ key, value = '', lease }: StoredKey): number {
   return 2 * Buffer.byteLength(key, 'base64') + Buffer.byteLength(value, 'base64') + (lease === undefined ? 36 : 47);
+}
+
+/** Returns the `--max-request-bytes` with which a key fits into a transaction of its own. */
+export function measureLimitFor(key: StoredKey): number {
+  return measurePut(key) + reservedBytes;
+}
+
+/**
+ * What etcd's limit counts at least beside the key and the value: tags, lengths, and the header with the request's id
+ * (etcdserver: processInternalRaftRequestOnce). The header can also have the user's name, so etcd may still reject a key.
+ */
+const leastFramingBytes = { put: 21, create: 33 } as const;
+
+/** Returns whether a key is known to exceed the limit, even in a request of its own. A creation names the key twice. */
+export function exceedsRequest(
+  { key, value = '' }: StoredKey,
+  request: keyof typeof leastFramingBytes,
+  { requestBytes }: TransactionLimits,
+): boolean {
+  const bytes = (request === 'create' ? 2 : 1) * Buffer.byteLength(key, 'base64') + Buffer.byteLength(value, 'base64');
+  return requestBytes !== null && bytes + leastFramingBytes[request] > requestBytes;
 }
 
 interface Committed {
@@ -61,6 +86,14 @@ interface Committed {
 
 /** etcd's errors (rpctypes: ErrGRPCRequestTooLarge, ErrGRPCTooManyOps), and that of gRPC. */
 const tooLarge = /request is too large|too many operations|larger than max/;
+
+/** Returns a handler of errors that gives this result if etcd has rejected the request for its size. */
+export function ifTooLarge<const Result>(result: Result): (error: Error) => Result {
+  return (error) => {
+    if (tooLarge.test(error.message)) return result;
+    throw error;
+  };
+}
 
 /**
  * Writes the guard, and each key whose condition holds. Returns `refused`, and writes nothing, if the guard's condition

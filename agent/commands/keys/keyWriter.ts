@@ -9,7 +9,14 @@ import { hash } from 'node:crypto';
 import { type KeyOutcome, keepsCurrent, type PutOptions } from '#model/data/restoredKeys.ts';
 import { healthPrefix } from '../../clients/etcd/etcdClient.ts';
 import { createKey, hasLease, type KeyServer, putKey, readKey } from '../../clients/etcd/etcdKeys.ts';
-import { commitPuts, deleteKey, type TransactionLimits, wasWrittenIn } from '../../clients/etcd/etcdTransactions.ts';
+import {
+  commitPuts,
+  deleteKey,
+  ifTooLarge,
+  measurePut,
+  type TransactionLimits,
+  wasWrittenIn,
+} from '../../clients/etcd/etcdTransactions.ts';
 import { type FileKey, readsAtOnce } from './keysFile.ts';
 import type { Retry } from './retries.ts';
 
@@ -25,6 +32,8 @@ interface Progress {
   /** Position of the first key that no transaction has had. */
   readonly next: number;
   readonly transactions: number;
+  /** The least `measurePut` of the keys that were left out for their size. Absent: there is none. */
+  readonly leftOutBytes?: number | undefined;
 }
 
 interface WriterParts {
@@ -37,8 +46,10 @@ interface WriterParts {
 type Report = (key: Compared) => void;
 
 export interface KeyWriter {
-  /** Returns whether an earlier attempt of this execution has dealt with the key. */
-  hasHandled(key: FileKey): boolean;
+  /** Returns the outcome of a key that differs, if an earlier attempt of this execution has dealt with it; otherwise null. */
+  findEarlierOutcome(key: FileKey): KeyOutcome | null;
+  /** Notes that a key is not written because of its size, so that a later attempt does not count it as done. */
+  leaveOut(key: FileKey): void;
   /**
    * Writes keys in one transaction.
    * @param report gets each key with its outcome
@@ -55,6 +66,7 @@ export async function openKeyWriter(object: string, parts: WriterParts): Promise
   const { place, limits, options, retry } = parts;
   const progressKey = btoa(`${healthPrefix}restore/${hash('sha256', object).slice(0, 16)}`);
   let progress = await retry(readProgress);
+  let { leftOutBytes } = progress;
   let singleWrites = 0;
 
   async function readProgress(): Promise<Progress> {
@@ -67,7 +79,7 @@ export async function openKeyWriter(object: string, parts: WriterParts): Promise
   const isConditional = ({ restored }: Compared, isRepeated: boolean) => isRepeated || keepsCurrent(restored, options);
 
   async function commit(keys: readonly Compared[], isRepeated: boolean) {
-    const reached = { next: (keys.at(-1)?.position ?? 0) + 1, transactions: progress.transactions + 1 };
+    const reached = { next: (keys.at(-1)?.position ?? 0) + 1, transactions: progress.transactions + 1, leftOutBytes };
     const guard = { key: progressKey, value: btoa(JSON.stringify(reached)), ifModified: progress.revision };
     const puts = keys.map((one) => ({
       ...one.restored,
@@ -103,18 +115,29 @@ export async function openKeyWriter(object: string, parts: WriterParts): Promise
     return keys.filter((_, at) => outcomes[at] === null);
   }
 
+  function leaveOut({ restored }: FileKey): void {
+    leftOutBytes = Math.min(leftOutBytes ?? Number.POSITIVE_INFINITY, measurePut(restored));
+  }
+
   /** For a value that leaves no room for the progress key in a request. So it has only one try. */
   async function writeAlone(one: Compared, isRepeated: boolean): Promise<Compared> {
     const outcomes = { created: one.outcome, exists: 'kept', leaseEnded: 'skipped' } as const;
-    const outcome = isConditional(one, isRepeated)
-      ? outcomes[await createKey(place, one.restored)]
-      : await putKey(place, one.restored).then(() => one.outcome);
-    singleWrites++;
+    const writing = isConditional(one, isRepeated)
+      ? createKey(place, one.restored).then((answer) => outcomes[answer])
+      : putKey(place, one.restored).then(() => one.outcome);
+    const outcome = await writing.catch(ifTooLarge('tooLarge'));
+    if (outcome === 'tooLarge') leaveOut(one);
+    else singleWrites++;
     return { ...one, outcome };
   }
 
   return {
-    hasHandled: ({ position }) => position < progress.next,
+    findEarlierOutcome({ position, restored }) {
+      if (position >= progress.next) return null;
+      // A smaller key was written, and a client has changed it since.
+      return measurePut(restored) >= (leftOutBytes ?? Number.POSITIVE_INFINITY) ? 'tooLarge' : 'kept';
+    },
+    leaveOut,
     async write(keys, report) {
       let isRepeated = false;
       const noteFailure = (error: Error) => {

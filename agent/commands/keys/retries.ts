@@ -1,10 +1,19 @@
 /** Repeats the calls of RestoreKeys to etcd through an election or a restart. */
+import { classifyFailedCall } from '#model/reports/failedCalls.ts';
 import { keyWriting } from '#model/rules/deadlines.ts';
 import { canErrorPass } from '../../clients/etcd/etcdAnswers.ts';
 import { abandonedReason, type CommandContext } from '../commandContext.ts';
 
 /** @throws the error of `attempt` if it cannot pass, or has lasted too long */
 export type Retry = <Result>(attempt: () => Promise<Result>) => Promise<Result>;
+
+/** The same request fails again, unless the operator does what the message says. */
+export class LastingFailure extends Error {}
+
+/** Returns whether the same request can succeed after this error, with no other step of the operator. */
+export function canRepetitionSucceed(error: Error): boolean {
+  return !(error instanceof LastingFailure) && classifyFailedCall(error) !== 'denied' && canErrorPass(error);
+}
 
 const pauseMs = 500;
 /** Enough for the start of a member with a large database. */
@@ -18,7 +27,7 @@ export function createRetry(context: CommandContext): Retry {
   return async (attempt) => {
     for (let failedAtMs: number | null = null; ; await clock.sleep(pauseMs)) {
       if (clock.monotonicMs() - receivedAtMs > keyWriting.agentMs)
-        throw new Error(`the keys take more than ${keyWriting.agentMs / 60_000} minutes. Use longer prefixes`);
+        throw new LastingFailure(`the keys take more than ${keyWriting.agentMs / 60_000} minutes. Use longer prefixes`);
       await awaitExecution(context);
       try {
         return await attempt();

@@ -19,7 +19,18 @@ export type KeyOutcome =
   /** The cluster has another value, which stays. */
   | 'kept'
   /** It had a lease, and `withLeases` is not set or the lease has ended. */
-  | 'skipped';
+  | 'skipped'
+  /** etcd rejects the request that would write it. */
+  | 'tooLarge';
+
+/** The fields of the result that name keys. */
+export type KeyList =
+  /** Only in a dry run with `onlyMissing`: keys that would be created. */
+  | 'missing'
+  /** Overwritten or kept. */
+  | 'differing'
+  | 'skippedKeys'
+  | 'tooLargeKeys';
 
 interface Content {
   /** base64 */

@@ -164,7 +164,10 @@ export const operations = {
       },
       put: { field: 'put', text: 'also writes the keys over their current values; skips keys with a lease' },
       'only-missing': { field: 'onlyMissing', text: 'with --put: writes only missing keys' },
-      'with-leases': { field: 'withLeases', text: 'with --put: also writes missing keys whose lease still exists' },
+      'with-leases': {
+        field: 'withLeases',
+        text: 'with --put: also missing keys with a live lease, even released locks',
+      },
       ignore: { ...ignore, text: 'writes as many keys as fit; accepts a doubtful backup, or a replay that differs' },
       'dry-run': { ...dryRun, text: 'shows what --put would change, and the space that it needs' },
     },

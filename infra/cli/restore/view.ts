@@ -1,4 +1,5 @@
 /** The plan and the outcome of `restore` on a terminal. They name keys, and show no value. */
+
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { spaceText } from '#model/data/spaceForKeys.ts';
@@ -6,9 +7,11 @@ import { quote, quoteText } from '#model/reports/usersText.ts';
 import type { PutKeys } from '../../../agent/protocol/recovery.ts';
 import type { ExportedSnapshot, RestoredKeys } from '../../../tasks/recovery/tasks.ts';
 import { sizeText } from '../archive/text.ts';
+import { optionWords } from '../operations/advice.ts';
 import type { Context } from '../operations/views/view.ts';
 import { labelledLines, type Outcome, type Plan, paragraphs, planLines, sentence } from '../shared/form.ts';
 import { bytesText, countText, table } from '../shared/text.ts';
+import { listNamedKeys, listRemarks } from './text.ts';
 
 export type Restored = (RestoredKeys | ExportedSnapshot) & { readonly put?: PutKeys };
 
@@ -34,12 +37,12 @@ export function restorePlan(planned: Restored, context: Context, beforeMs: numbe
     steps: [],
     details: put
       ? paragraphs(
-          keyLines('Keys that would return', put.missing ?? [], put.created ?? 0),
-          differingLines(put),
+          keyLines('Keys that would return', listNamedKeys(put, 'missing'), put.created ?? 0),
+          namedKeyLines(put),
           labelledLines([['Space', put.space ? [sentence(spaceText(put.space))] : []]]),
         )
       : [],
-    warnings: [...(planned.warnings ?? []), ...(put?.warnings ?? [])],
+    warnings: [...(planned.warnings ?? []), ...(put?.warnings ?? []), ...(put ? listRemarks(put) : [])],
     changes: describeChanges(planned),
     lost: [
       mayOverwrite
@@ -60,20 +63,20 @@ function describeChanges(planned: Restored): readonly string[] {
 }
 
 function undoOf({ input, typed }: Context, beforeMs: number): readonly string[] {
-  const [option, range] = input.key === undefined ? ['--prefix', input.prefix] : ['--key', input.key];
+  const [option, range] = input.key === undefined ? ['prefix', input.prefix] : ['key', input.key];
   if (typeof range !== 'string') return [];
-  const scope = range.startsWith('-') ? [`${option}=${range}`] : [option, range];
-  return [typed('restore', ...scope, '--to', new Date(beforeMs).toISOString(), '--put')];
+  return [typed('restore', ...optionWords(option, range), '--to', new Date(beforeMs).toISOString(), '--put')];
 }
 
 function countSentences(put: PutKeys, tense: 'would be' | 'were'): readonly string[] {
-  const { created, overwritten, unchanged, kept, skipped } = put;
+  const { created, overwritten, unchanged, kept, skipped, tooLarge } = put;
   const counts = [
     [created, 'created'],
     [overwritten, 'overwritten'],
     [unchanged, 'left alone, with the right value'],
     [kept, 'left alone, with another value'],
     [skipped, 'skipped, because of a lease'],
+    [tooLarge, 'skipped, because of the size'],
   ] as const;
   const sentences = counts.flatMap(([count, what]) =>
     count ? `${countText(count, 'key')} ${count === 1 && tense === 'were' ? 'was' : tense} ${what}.` : [],
@@ -90,15 +93,20 @@ function describeTransactions({ transactions }: PutKeys): readonly string[] {
   ];
 }
 
-function differingLines({ differing = [], overwritten = 0, kept = 0 }: PutKeys): readonly string[] {
-  return keyLines('Keys whose value differs from the restored one', differing, overwritten + kept);
+function namedKeyLines(put: PutKeys): readonly string[] {
+  const { overwritten = 0, kept = 0, skipped, tooLarge = 0 } = put;
+  return paragraphs(
+    keyLines('Keys whose value differs from the restored one', listNamedKeys(put, 'differing'), overwritten + kept),
+    keyLines('Keys that are skipped because they had a lease', listNamedKeys(put, 'skippedKeys'), skipped),
+    keyLines('Keys that are skipped because they are too large', listNamedKeys(put, 'tooLargeKeys'), tooLarge),
+  );
 }
 
 function keyLines(heading: string, first: readonly string[], count: number): readonly string[] {
   if (first.length === 0) return [];
   return [
     heading,
-    ...first.map((key) => `  ${quoteText(key)}`),
+    ...first.map((key) => `  ${quote(key)}`),
     ...(count > first.length ? [`  and ${count - first.length} more`] : []),
   ];
 }
@@ -136,21 +144,29 @@ export function restoreOutcome(restored: Restored, ending: Ending): Outcome {
   const undo = put.overwritten ? undoOf(ending, beforeMs) : [];
   return {
     details: paragraphs(
-      differingLines(put),
+      namedKeyLines(put),
       labelledLines([
         warnings,
-        ['Keys', restored.keys === 0 ? [] : [...countSentences(put, 'were'), ...describeTransactions(put)]],
+        [
+          'Keys',
+          restored.keys === 0
+            ? []
+            : [...countSentences(put, 'were'), ...describeTransactions(put), ...listRemarks(put)],
+        ],
         saved,
         ['Undo', undo],
       ]),
     ),
-    result:
-      put.written > 0
-        ? `Restored: ${countText(put.written, 'key')} in cluster ${cluster}, ${describeOrigin(restored)}.`
-        : put.skipped === restored.keys
-          ? 'Failed: no key was restored.'
-          : `Nothing to do: cluster ${cluster} has these keys.`,
+    result: describeResult(put, restored, cluster),
   };
+}
+
+function describeResult({ written, skipped, tooLarge }: PutKeys, restored: RestoredKeys, cluster: string): string {
+  const what = `${countText(written, 'key')} in cluster ${cluster}, ${describeOrigin(restored)}`;
+  if (tooLarge) return `Not complete: restored ${what}, and skipped ${countText(tooLarge, 'large key')}.`;
+  if (written > 0) return `Restored: ${what}.`;
+  if (skipped === restored.keys) return 'Failed: no key was restored.';
+  return `Nothing to do: cluster ${cluster} has these keys${skipped > 0 ? ', apart from those that had a lease' : ''}.`;
 }
 
 const mostListed = 20;

@@ -26,7 +26,10 @@ export const keysInput = machineInput({
     deletedBy: field(v.string('a string'), 'Only the deletions of this client. Default: all'),
     put: field(boolean, 'Also writes the keys to the cluster.', false),
     onlyMissing: field(boolean, 'Writes only missing keys. Default: `false`'),
-    withLeases: field(boolean, 'Also writes missing keys whose lease exists. Default: `false`'),
+    withLeases: field(
+      boolean,
+      'Also writes missing keys whose lease exists, including released locks. Default: `false`',
+    ),
     ignore: field(
       list(choice(['space', ...doubtKinds]), 'a list with "space", "doubtful" or "replay"'),
       `\`["space"]\` writes as many keys as fit. ${aboutDoubts}`,

@@ -1,16 +1,34 @@
 /** Judges the result of RestoreKeys, for its own output, the command and the local page. Pure. */
+import type { PutKeys } from '../../../agent/protocol/recovery.ts';
 import type { KeysResult, SummarizedKeys } from '../tasks.ts';
 
 /** Returns what the execution has left undone, and what not to do next; null if it has done all. */
 export function describeMissedKeys(result: KeysResult): string | null {
   const { keys, put, incomplete } = result;
-  if (incomplete !== undefined) return `The result is incomplete: ${incomplete}.`;
-  if (put === undefined || put.dryRun || put.skipped !== keys) return null;
-  const why =
-    keys === 0
-      ? explainNoKeys(result)
-      : 'each of them had a lease. --with-leases restores a missing key whose lease still exists';
+  const tooLarge = put?.dryRun ? null : describeTooLarge(put);
+  if (incomplete !== undefined) return `The result is incomplete: ${incomplete}. ${tooLarge ?? ''}`.trimEnd();
+  if (put === undefined || put.dryRun || put.skipped !== keys) return tooLarge;
+  const why = keys === 0 ? explainNoKeys(result) : 'each of them had a lease';
   return `No key was restored, because ${why}. Do not start clients that need these keys yet.`;
+}
+
+/** Returns how many keys are too large for a request, and how they can return; null if there is none. */
+export function describeTooLarge(put: PutKeys | undefined): string | null {
+  if (!put?.tooLarge) return null;
+  const { tooLarge, neededRequestBytes } = put;
+  const remedy =
+    neededRequestBytes === undefined
+      ? 'No maxRequestBytes is enough for them. --out FILE saves their values, for a client to write.'
+      : `To write them, deploy maxRequestBytes of ${neededRequestBytes} or more, and then repeat the request.`;
+  return `Keys that are too large for a request to etcd: ${tooLarge}. ${remedy}`;
+}
+
+/** Returns whether and how the keys that had a lease can return; null if none was skipped. */
+export function explainSkippedLeases({ skipped, withLeases }: PutKeys): string | null {
+  if (skipped === 0) return null;
+  return withLeases
+    ? 'The leases of the skipped keys have ended, so only their owners can write them again.'
+    : '--with-leases would write each skipped key that is missing and whose lease still exists. That includes locks, keys of elections and registrations that their owners have given up, which then block other clients.';
 }
 
 function explainNoKeys({ deletedSince, deletedInRevision }: KeysResult): string {
@@ -25,8 +43,9 @@ function describeDone({ keys, put }: KeysResult): string {
   if (keys === undefined) return 'The snapshot file is in the bucket.';
   if (put === undefined) return `Keys read: ${keys}. The cluster was not changed.`;
   if (put.dryRun) return 'Dry run: nothing was changed.';
-  const skipped = put.skipped > 0 ? ` Skipped because of a lease: ${put.skipped}.` : '';
-  const existing = put.written + put.skipped < keys ? ' The cluster has the other keys already.' : '';
+  const skipped = put.skipped > 0 ? ` Skipped because of a lease: ${put.skipped}. ${explainSkippedLeases(put)}` : '';
+  const existing =
+    put.written + put.skipped + (put.tooLarge ?? 0) < keys ? ' The cluster has the other keys already.' : '';
   const transactions = put.transactions ? ` Transactions: ${put.transactions}.` : '';
   return `Keys written: ${put.written}.${transactions}${skipped}${existing}`;
 }

@@ -119,6 +119,13 @@ describe.each(isAll ? ['3.3.27', latestPatch('3.5'), latestPatch('3.7')] : [late
       600_000,
     );
 
+    test('a forced restore names a value for which the space is short, and writes the keys after it', async () => {
+      await write(keysFilling(1 - (5 * mebibyte) / quotaBytes, usualBytes, '/import/'));
+      const large = { key: base64('/app/'), value: randomBytes(1_400_000).toString('base64') };
+      const { message } = await restore([large, ...keysFilling(0.01, 1_000).slice(0, 5)], { ignore: ['space'] });
+      expect([await count(), message]).toEqual([5, expect.stringMatching(/^5 of 6 keys.* \/app\/.*quotaMiB/)]);
+    }, 60_000);
+
     test('it stops if another client takes the space after the comparison', async () => {
       const keys = keysFilling(0.6);
       let downloads = 0;

@@ -150,6 +150,67 @@ test('a value is restored that just fits into a request', async () => {
   expect(await member.readAll()).toMatchObject(keys);
 });
 
+const defaultLimit = 1.5 * 1024 ** 2;
+/** Returns a key of this length that follows the one with the number 1. */
+const longKey = (bytes: number) => btoa('/app/000001/'.padEnd(bytes, 'k'));
+const longValue = (bytes: number) => btoa('x'.repeat(bytes));
+const around = (large: StoredKey) => oldKeys(4).toSpliced(2, 0, large);
+
+describe('one large key', () => {
+  test.each([
+    ['a value at the limit', [], { key: longKey(12), value: longValue(defaultLimit - 40) }],
+    ['a key that a comparison doubles', [], { key: longKey(800_000) }],
+    ['a value at a raised limit', ['--max-request-bytes=4000000'], { key: longKey(12), value: longValue(3_999_960) }],
+  ])('%s, which a client has written, is named by the plan and the result of an undo', async (_, flags, large) => {
+    const member = await startMember(version, flags);
+    await putKey({ address, version }, large);
+    await callEtcd({ address, version, path: '/kv/deleterange', body: { key: large.key }, timeoutMs: 30_000 });
+    const skipped = { created: 4, tooLarge: 1, tooLargeKeys: [expect.stringMatching(/^\/app\/000001\//)] };
+    expect(await restore(around(large), { onlyMissing: true, dryRun: true })).toMatchObject(skipped);
+    expect(await restore(around(large), { onlyMissing: true })).toMatchObject({ ...skipped, transactions: 1 });
+    expect(await member.readAll()).toMatchObject(oldKeys(4));
+    // A plain put has no comparison.
+    expect(await restore(around(large))).toMatchObject({ written: 1, unchanged: 4 });
+  });
+
+  test.each([
+    ['value', { key: longKey(12), value: longValue(1_000_000) }],
+    ['key, which cannot even be read,', { key: longKey(1_000_000) }],
+  ])('a %s above a lowered limit blocks no other key', async (_, large) => {
+    const member = await startMember(version, ['--max-request-bytes=65536']);
+    expect(await restore(around(large))).toMatchObject({ written: 4, tooLarge: 1 });
+    expect(await member.readAll()).toMatchObject(oldKeys(4));
+  });
+
+  test.each([{}, { onlyMissing: true }])('with %j, each size around the limit is written or named', async (options) => {
+    const member = await startMember(version, ['--max-request-bytes=65536']);
+    const keys = oldKeys(100).map(({ key }, at) => ({ key, value: longValue(65_536 - at) }));
+    const { tooLargeKeys = [], written } = await restore(keys, options);
+    const returned = (await member.readAll()).map(({ key }) => atob(key));
+    expect([...tooLargeKeys, ...returned]).toEqual(keys.map(({ key }) => atob(key)));
+    expect([written, written > 30]).toEqual([returned.length, true]);
+  });
+
+  test('an agent that resumes the command still names a key that etcd has rejected', async () => {
+    const member = await startMember(version, ['--max-request-bytes=65536', '--max-txn-ops=16']);
+    // Only the header that etcd adds makes it too large.
+    const keys = oldKeys(100).with(0, { key: keyOf(0), value: longValue(65_504) });
+    const { promise: hasHung, resolve } = Promise.withResolvers<void>();
+    const through = await startProxy(passOn, passOn, passOn, () => new Promise(() => resolve()));
+    const clock = { monotonicMs: () => performance.now(), sleep: () => new Promise<void>(() => {}) };
+    void restore(keys, {}, { address: through, clock });
+    await hasHung;
+    expect(await restore(keys)).toMatchObject({ kept: 0, tooLargeKeys: ['/app/000000'] });
+    expect(await member.readAll()).toMatchObject(keys.slice(1));
+  });
+});
+
+test('a lease blocks no other key where etcd cannot tell whether it exists', async () => {
+  await startMember('3.0.17');
+  const keys = oldKeys(3).with(1, { key: keyOf(1), lease: '1' });
+  expect(await restore(keys, { withLeases: true })).toMatchObject({ written: 2, skipped: 1 });
+});
+
 test('a lease that has just ended holds back only its own key', async () => {
   const member = await startMember(version);
   for (const ID of [1, -2]) await member.call('/lease/grant', { ID, TTL: 3_600 });

@@ -74,6 +74,47 @@ test('the command fails once etcd has had no leader for minutes', async () => {
   await expect(written('data/keys', withoutLeader, { clock })).rejects.toThrow(/^no key was written.*no leader/);
 });
 
+test.each([
+  ['etcdserver: no leader', true],
+  ['etcdserver: permission denied', false],
+  ['etcdserver: mvcc: database space exceeded', false],
+  ['etcdserver: corrupt cluster', false],
+])('after "%s", a repetition is advised: %s', async (message, isAdvised) => {
+  let nowMs = startMs;
+  const clock = {
+    monotonicMs: () => nowMs,
+    async sleep() {
+      nowMs += 60_000;
+    },
+  };
+  const reject = () => {
+    throw new Error(message);
+  };
+  const failure = await written('data/keys', reject, { clock }).then(String, String);
+  expect([failure.includes(message), /repeat/i.test(failure)]).toEqual([true, isAdvised]);
+});
+
+test('the result fits into the output of Run Command, whatever the keys are', async () => {
+  const odd = (kind: string, at: number) => btoa(`${kind}${at}${'\x01\xff'.repeat(500)}`);
+  const many = Array.from({ length: 300 }, (_, at) => [
+    { key: odd('new', at) },
+    { key: odd('old', at), value: btoa('other') },
+    { key: odd('lease', at), lease: '5' },
+    { key: odd('large', at), value: btoa('x'.repeat(5_000)) },
+  ]);
+  const { address } = await fakeEtcd({
+    ...empty,
+    'GET /debug/vars': { cmdline: ['etcd', '--max-request-bytes=4096'] },
+    'GRPC /kv/range': (body: string) => (atob(JSON.parse(body).key).startsWith('old') ? { kvs: [{}] } : {}),
+  });
+  const download = async () => Readable.from(many.flat().map((key) => `${JSON.stringify(key)},\n`));
+  const input = { object: 'data/keys', dryRun: true, onlyMissing: true };
+  const result = await putKeys(input, contextWith({ address, download }));
+  expect(result).toMatchObject({ created: 300, kept: 300, skipped: 300, tooLarge: 300 });
+  expect(atob(result.tooLargeKeysBase64?.[0] ?? '')).toMatch(/^large0.\xff/);
+  expect(JSON.stringify(result).length).toBeLessThan(22_000);
+});
+
 test('the command ends with its progress before its state times out', async () => {
   let nowMs = startMs;
   const slowly = () => {

@@ -62,17 +62,27 @@ describe.each(versions)('etcd %s', (version) => {
   const download = async () => Readable.from([`{"kvs":[\n${lines.join(',\n')}\n]}\n`]);
   const put = (options: PutOptions) => putKeys({ object: 'data/keys', ...options }, contextWith({ address, download }));
   const { deleted, newer, registration } = archived;
+  const leased = { skipped: 3, skippedKeys: ['registration', 'expired', 'lock'] };
 
   test.each<[PutOptions, object, object]>([
-    [{}, { written: 2, created: 1, overwritten: 1, kept: 0, skipped: 3, differing: ['newer'] }, { deleted, newer }],
+    [{}, { written: 2, created: 1, overwritten: 1, kept: 0, ...leased, differing: ['newer'] }, { deleted, newer }],
     [
       { onlyMissing: true },
-      { written: 1, created: 1, overwritten: 0, kept: 1, skipped: 3, differing: ['newer'] },
+      { written: 1, created: 1, overwritten: 0, kept: 1, ...leased, differing: ['newer'] },
       { deleted },
     ],
     [
       { withLeases: true },
-      { written: 3, created: 2, overwritten: 1, kept: 1, skipped: 1, differing: ['newer', 'lock'] },
+      {
+        written: 3,
+        created: 2,
+        overwritten: 1,
+        kept: 1,
+        skipped: 1,
+        skippedKeys: ['expired'],
+        withLeases: true,
+        differing: ['newer', 'lock'],
+      },
       { deleted, newer, registration },
     ],
   ])('%j does what its dry run shows, and never takes a lock', async (options, counts, changes) => {
@@ -103,7 +113,7 @@ describe.each(versions)('etcd %s', (version) => {
 
   test('the command prints the counts and the keys that differ', async () => {
     expect(describePut(await put({ dryRun: true }))).toMatch(
-      /^Dry run.*\n.*1 created, 1 overwritten, 1 unchanged.*\n.*need.*free.*\n.*"newer"$/,
+      /^Dry run.*\n.*1 created, 1 overwritten, 1 unchanged.*\n.*need.*free.*\n.*"newer"\n.*"registration"\n.*"expired"\n.*"lock"\n--with-leases would.*$/,
     );
     expect(describePut({ written: 2, skipped: 1 })).toBe(
       '2 keys written to the cluster, 1 skipped because they had a lease',

@@ -67,6 +67,22 @@ test.each([
   expect(JSON.parse((await run(`${line} --json`, output)).stdout)).toMatchObject({ output });
 });
 
+test.each([
+  [{ written: 1, skipped: 1, skippedKeys: ['/named'] }, 0, '--with-leases'],
+  [{ written: 0, skipped: 2, skippedKeys: ['/named'] }, 1, '--with-leases'],
+  [{ written: 1, skipped: 0, tooLarge: 1, tooLargeKeys: ['/named'], neededRequestBytes: 1_600_000 }, 1, '1600000'],
+  [{ written: 1, skipped: 0, tooLarge: 1, tooLargeKeys: ['/named'] }, 1, '--out'],
+])('after %j, restore names the skipped key, exits with %i, and points to %s', async (put, exitCode, advice) => {
+  const { code, stderr } = await run('--prefix / --put', { ...read, keys: 2, put: { created: put.written, ...put } });
+  expect([code, stderr.includes('/named'), stderr.includes(advice)]).toEqual([exitCode, true, true]);
+});
+
+test('--with-leases is not advised if it was set', async () => {
+  const put = { written: 0, created: 0, skipped: 1, withLeases: true };
+  const { code, stderr } = await run('--prefix / --put --with-leases', { ...read, put });
+  expect([code, stderr]).toEqual([1, expect.not.stringContaining('--with-leases')]);
+});
+
 test('a restore that only reads gives a script the values', async () => {
   expect(JSON.parse((await run('--key a', read)).stdout).kvs).toEqual([{ key: 'YQ==', value: secret }]);
 });
