@@ -4,6 +4,7 @@ import { formatDoubtKey } from '#model/formats/doubts.ts';
 import { exchange } from '../../../agent/clients/http.ts';
 import { read, write } from '../../../infra/local/rehearse/kv.ts';
 import { expectLabelled } from '../../jest/expectations.ts';
+import { acquire, canAcquire, locks } from '../../tasks/recovery/seeded/locks.ts';
 import { archived, etcd, putObject } from '../support/archive.ts';
 import { createdCluster, type TestCluster } from '../support/cluster.ts';
 import { keepEndpoints, startCli, startOnTerminal } from '../support/commands.ts';
@@ -46,6 +47,23 @@ test('history ends with one command for the deletions', async () => {
     ...own,
     expect.stringMatching(/undo all 31 deletions: .* --deleted-since /),
   ]);
+});
+
+test('the printed undo names a released lock and a value at the limit, and restores the other keys', async () => {
+  const [url, [lock]] = [`http://${address}:2379`, locks];
+  await write(address, etcd, '/a/large', 'x'.repeat(1.5 * 1024 ** 2 - 40));
+  await write(address, etcd, '/a/small', 'old');
+  const release = await acquire(url, lock);
+  await release();
+  const body = JSON.stringify({ key: btoa('/a/'), range_end: btoa('/a0') });
+  await exchange({ method: 'POST', url: `${url}/v3/kv/deleterange`, body, timeoutMs: 30_000 });
+  await archived(cluster);
+  const history = await onTerminal('history', '--prefix', '/a/').ended;
+  const [, options = ''] = /undo all 2 deletions: .* restore --data \S+ (.*)/.exec(history.text) ?? [];
+  const { code, text } = await onTerminal('restore', ...options.trim().split(' ')).ended;
+  expectLabelled(code, text).toBe(1);
+  for (const word of [`${lock.name}/`, '--with-leases', '/a/large', 'maxRequestBytes']) expect(text).toContain(word);
+  expect([await read(address, etcd, '/a/small'), await canAcquire(url, lock)]).toEqual(['old', true]);
 });
 
 test('a restore names a doubtful backup, and writes nothing without --ignore, on a terminal and in a script', async () => {

@@ -19,7 +19,8 @@ export interface Undo {
   readonly read?: string;
 }
 
-const put = '--put --with-leases';
+/** Never with `--with-leases`: a lock that its owner has released is a deleted key too, and its lease can still exist. */
+const put = '--put';
 
 /** Returns a function that writes the commands for the request of a deletion. */
 export async function prepareUndo(bucket: Bucket, location: ClusterLocation, shownKeys: Range) {

@@ -149,7 +149,7 @@ test('the history of a key has the deletion of its range, with a command for the
     ...during(0, 2),
   );
   expect(changes).toMatchObject([{ value: 'secret' }, { kind: 'delete', range: { key: '/app/', end: '/app0' } }]);
-  const restore = { deletedInRevision: changes[1].revision, put: true, withLeases: true };
+  const restore = { deletedInRevision: changes[1].revision, put: true };
   expect(await pasted(changes[1].undo)).toEqual({ key: '/app/b', ...restore });
   expect(await pasted(changes[1].undoAll)).toEqual(restore);
 });

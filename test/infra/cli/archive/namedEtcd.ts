@@ -36,7 +36,11 @@ export interface NamedEtcd {
   stop(): Promise<void>;
 }
 
-export async function startNamedEtcd(version: string, address: string): Promise<NamedEtcd> {
+export async function startNamedEtcd(
+  version: string,
+  address: string,
+  flags: readonly string[] = [],
+): Promise<NamedEtcd> {
   const folder = newFolder();
   const issue = await createIssuer(address);
   const identities = new Map<string, TlsIdentity>();
@@ -63,6 +67,7 @@ export async function startNamedEtcd(version: string, address: string): Promise<
   const { stop } = await startEtcd(version, address, folder, [
     ...buildEtcdArguments({ ...spec, tls, members: [{ name: 'one', peerUrl: peerUrl(address, true) }] }),
     `--listen-client-urls=${clientUrl(address, true)},${plainUrl}`,
+    ...flags,
   ]);
   const requestOf = async (client: string | null, method: string, message = encoded()) => ({
     url: client === null ? plainUrl : clientUrl(address, true),

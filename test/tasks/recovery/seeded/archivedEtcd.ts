@@ -29,9 +29,9 @@ type Request = readonly [method: string, message: Buffer];
 export type StoredKey = { readonly key: string; readonly value?: string; readonly lease?: string };
 
 /** One etcd, whose log is archived after each request. Request N is sent in second N. */
-export async function startArchivedEtcd() {
+export async function startArchivedEtcd(flags: readonly string[] = []) {
   jest.useRealTimers();
-  const etcd = await startNamedEtcd(etcdVersion, ownAddress(1));
+  const etcd = await startNamedEtcd(etcdVersion, ownAddress(1), flags);
   onTestFinished(etcd.stop);
   await etcd.newEntries();
   let mark: Mark = { ...(await etcd.status()), atMs: ms(0) };

@@ -1,10 +1,14 @@
-/** Each undo command that `history` prints brings back what its deletion removed, and nothing else. `SEEDS=1-20` runs more. */
+/**
+ * Each undo command that `history` prints brings back what its deletion removed, and nothing else: no lock, and no key
+ * with a lease. It names the keys that it skips. `SEEDS=1-20` runs more.
+ */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { putKeys } from '../../../../agent/commands/putKeys.ts';
 import { parseCommandLine } from '../../../../infra/cli/commands.ts';
 import { openObject } from '../../../../tasks/aws/objects.ts';
+import { summarizeKeys } from '../../../../tasks/recovery/decide/keysSummary.ts';
 import { contextWith } from '../../../agent/commands/fakeMember.ts';
 import { startCommand } from '../../../cluster/support/commands.ts';
 import { newFolder } from '../../../folders.ts';
@@ -15,9 +19,12 @@ import { type Random, seeded } from '../../../simulation/machinery/random.ts';
 import { at, localAws } from '../../localCluster.ts';
 import { bucket, useLocalArchive } from '../localArchive.ts';
 import { clients, pickRequest, readDeleted, type StoredKey, startArchivedEtcd } from './archivedEtcd.ts';
+import { acquire, canAcquire, locks } from './locks.ts';
 
 useLocalArchive();
 const seconds = 100;
+const requestBytes = 65_536;
+type Etcd = Awaited<ReturnType<typeof startArchivedEtcd>>;
 
 interface Deletion {
   readonly revision: number;
@@ -48,14 +55,28 @@ async function readInput(command: string) {
 const byKey = (keys: readonly StoredKey[]) =>
   Object.fromEntries(keys.map(({ key, value, lease }) => [atob(key), { value, lease }]));
 
-async function sendRequests(etcd: Awaited<ReturnType<typeof startArchivedEtcd>>, random: Random) {
+const nameOf = ({ key }: StoredKey) => Buffer.from(key, 'base64').toString();
+
+/** Returns the client and the method of the next request, and the function that sends it. */
+async function prepareRequest(etcd: Etcd, random: Random, second: number) {
+  if (random.chance(0.08))
+    return { client: null, method: 'KV/DeleteRange', send: await acquire(etcd.plainUrl, random.pick(locks)) };
+  const client = random.pick(clients);
+  const large = encoded(random.pick(['/a/1', '/a/3', '/b/1']), 'x'.repeat(requestBytes - 36 - random.below(30)));
+  const [method, message] = random.chance(0.1)
+    ? (['KV/Put', large] as const)
+    : pickRequest(random, second, (await etcd.status()).revision);
+  return { client, method, send: () => etcd.call(client, method, message).catch(() => {}) };
+}
+
+async function sendRequests(etcd: Etcd, random: Random) {
   const deletions: Deletion[] = [];
   for (let second = 1; second <= seconds; second++) {
     // Several requests share a mark of time.
     for (let count = 1 + random.below(2); count > 0; count--) {
-      const [client, before] = [random.pick(clients), await etcd.readKeys()];
-      const [method, message] = pickRequest(random, second, (await etcd.status()).revision);
-      await etcd.call(client, method, message).catch(() => {});
+      const { client, method, send } = await prepareRequest(etcd, random, second);
+      const before = await etcd.readKeys();
+      await send();
       const after = byKey(await etcd.readKeys());
       const removed = before.filter(({ key }) => !(atob(key) in after));
       if (removed.length > 0 && method !== 'Lease/LeaseRevoke')
@@ -70,7 +91,7 @@ async function sendRequests(etcd: Awaited<ReturnType<typeof startArchivedEtcd>>,
 
 test.each(chooseSeeds([1], 3))('seed %i: the keys are those of the model after each undo', async (seed) => {
   const random = seeded(seed);
-  const etcd = await startArchivedEtcd();
+  const etcd = await startArchivedEtcd([`--max-request-bytes=${requestBytes}`]);
   await etcd.backUp(0);
   const deletions = await sendRequests(etcd, random);
   expect(deletions.length).toBeGreaterThan(10);
@@ -83,12 +104,26 @@ test.each(chooseSeeds([1], 3))('seed %i: the keys are those of the model after e
     for (const { key } of await etcd.readKeys())
       if (random.chance(0.8)) await etcd.call(null, 'KV/DeleteRange', encoded(atob(key)));
     await etcd.call(null, 'KV/Put', encoded(random.pick(['/a/1', '/a/2', '/b/1']), 'newer'));
-    const expected = byKey([...removed, ...(await etcd.readKeys())]);
-    const { object, request, incomplete } = await readDeleted(await readInput(command));
+    const current = await etcd.readKeys();
+    const { object, request, keys, incomplete } = await readDeleted(await readInput(command));
     const { onlyMissing = false, withLeases = false } = request;
     const member = contextWith({ address: new URL(etcd.plainUrl).host, download: (key: string) => openObject(key) });
-    await putKeys({ object, onlyMissing, withLeases }, member);
-    expectLabelled({ keys: byKey(await etcd.readKeys()), incomplete }, command).toEqual({ keys: expected });
+    const put = await putKeys({ object, onlyMissing, withLeases }, member);
+    expectLabelled(await Promise.all(locks.map((lock) => canAcquire(etcd.plainUrl, lock))), command).not.toContain(
+      false,
+    );
+
+    const last = [...new Map(removed.map((one) => [one.key, one])).values()];
+    const { leased = [], others = [] } = Object.groupBy(last, ({ lease }) => (lease ? 'leased' : 'others'));
+    const { skippedKeys = [], tooLargeKeys = [] } = put;
+    const { skipped = [], returned = [] } = Object.groupBy(others, (one) =>
+      tooLargeKeys.includes(nameOf(one)) && atob(one.value ?? '').length > requestBytes - 100 ? 'skipped' : 'returned',
+    );
+    const after = { keys: byKey(await etcd.readKeys()), incomplete };
+    expectLabelled(after, command).toEqual({ keys: byKey([...returned, ...current]) });
+    expectLabelled([put.skipped, skippedKeys.toSorted()], command).toEqual([leased.length, leased.map(nameOf).sort()]);
+    const isComplete = skipped.length === 0 && others.length > 0;
+    expectLabelled(summarizeKeys({ keys, put }).isComplete, command).toBe(isComplete);
   }
 
   const scopes = [
