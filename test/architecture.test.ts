@@ -266,7 +266,7 @@ describe('the project', () => {
     for (const version of [dependencies, own.dependencies, own.devDependencies].flatMap((some) =>
       Object.values(some ?? {}),
     ))
-      expect(version).toMatch(/^\d+\.\d+\.\d+$/);
+      expect(version).toMatch(/^(npm:@types\/node@)?\d+\.\d+\.\d+$/);
   });
 
   test('deploys only dependencies, which `npm run sbom` lists', () => {
