@@ -4,9 +4,11 @@ export type Partly<Whole> = Whole extends (...args: infer Args) => infer Result
   ? (...args: Args) => Partly<Result>
   : Whole extends Promise<infer Value>
     ? Promise<Partly<Value>>
-    : Whole extends object
-      ? { readonly [Key in keyof Whole]?: Partly<Whole[Key]> }
-      : Whole;
+    : Whole extends ReadonlyMap<infer Key, infer Value>
+      ? ReadonlyMap<Key, Partly<Value>>
+      : Whole extends object
+        ? { readonly [Key in keyof Whole]?: Partly<Whole[Key]> }
+        : Whole;
 
 export function partly<Whole>(given: NoInfer<Partly<Whole>>): Whole {
   return given as Whole;

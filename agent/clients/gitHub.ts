@@ -1,5 +1,5 @@
 /** Downloads files from GitHub, through the proxy in `HTTPS_PROXY` unless `NO_PROXY` names the host. */
-import type { IncomingMessage } from 'node:http';
+import type { AgentOptions, IncomingMessage } from 'node:http';
 import { PassThrough, type Readable } from 'node:stream';
 import { describeError } from '../host/errors.ts';
 
@@ -58,7 +58,7 @@ async function requestOnce(url: string, { stalledMs, deadline }: DownloadLimits)
   let timer: NodeJS.Timeout | undefined;
   try {
     return await new Promise<IncomingMessage>((resolve, reject) => {
-      const agent = new Agent({ proxyEnv: process.env, timeout: stalledMs });
+      const agent = new Agent({ proxyEnv: process.env, timeout: stalledMs } as AgentOptions);
       const outgoing = request(url, { method: 'GET', agent, signal: deadline });
       timer = setTimeout(() => {
         reject(new Error(describeStall(stalledMs)));

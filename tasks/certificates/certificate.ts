@@ -37,7 +37,7 @@ export interface Made {
   readonly notAfter: string;
 }
 
-const crypto = webcrypto as Crypto;
+const crypto = webcrypto as typeof globalThis.crypto;
 const ecdsa = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
 
 /**
@@ -111,10 +111,10 @@ function randomSerial(): string {
 }
 
 /** Adapts `sign` to the generator, which expects signatures in the format of WebCrypto. */
-function signingCrypto(sign: Sign): Crypto {
+function signingCrypto(sign: Sign): typeof crypto {
   const subtle = {
     sign: async (_algorithm: unknown, _key: unknown, message: ArrayBuffer) =>
       new AsnEcSignatureFormatter().toWebSignature(ecdsa, Uint8Array.from(await sign(new Uint8Array(message)))),
   };
-  return { ...crypto, subtle: subtle as unknown as SubtleCrypto };
+  return { ...crypto, subtle: subtle as unknown as typeof crypto.subtle };
 }

@@ -36,7 +36,8 @@ export interface ClientPool {
 /** @param endpoint one endpoint for all services; null: AWS's own */
 export function createClientPool(metadata: Metadata, endpoint: string | null, clock: AwsClock): ClientPool {
   const httpAgent = new http.Agent({ keepAlive: true });
-  const httpsAgent = new https.Agent({ keepAlive: true, proxyEnv: process.env });
+  // Node has `proxyEnv` since 22.21, but the types of Node 22 lack it.
+  const httpsAgent = new https.Agent({ keepAlive: true, proxyEnv: process.env } as https.AgentOptions);
   const config = {
     // With a past expiration, the SDK asks for each request. It would compare a real one with this machine's clock.
     credentials: async () => ({

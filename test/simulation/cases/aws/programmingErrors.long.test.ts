@@ -7,7 +7,7 @@ import { project } from '../../../pages.ts';
 import { testInSimulation } from '../../machinery/inSimulation.ts';
 
 const folder = newFolder();
-for (const name of ['agent', 'tasks', 'workflows', 'infra', 'cdk.json', 'package.json'])
+for (const name of ['agent', 'tasks', 'workflows', 'infra', 'cdk.json', 'package.json', 'tsconfig.json'])
   cpSync(join(project, name), join(folder, name), { recursive: true });
 symlinkSync(join(project, 'node_modules'), join(folder, 'node_modules'));
 
