@@ -78,7 +78,7 @@ const rules: readonly Rule[] = [
 ];
 /** The rooms of `infra/`, from the top. A file may import from its own room, and from those below it. */
 const infraRooms = [
-  /^infra\/package\/(bin|command|sbom)\./,
+  /^infra\/package\/(app|bin|command|sbom)\./,
   /^infra\/manual\//,
   /^infra\/local\//,
   /^infra\/cli\//,

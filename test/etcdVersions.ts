@@ -21,7 +21,7 @@ const everyday = ['2.3.8', '3.4.15', '3.5.31', latestPatch('3.5'), newest];
 const formerDefaults = ['3.5.36', '3.6.17'];
 const others = ['2.0.0', '2.0.5', '2.1.1', '3.5.16', '3.6.0', releaseOfTwoThree, ...formerDefaults, ...ladder];
 
-/** The releases of this run; `npm run test:all` also has the others. */
+/** The releases of this run; `npm test -- --all` also has the others. */
 export const etcdVersions: readonly string[] =
   process.env.TESTS === 'all' ? [...new Set([...everyday, ...others])] : everyday;
 

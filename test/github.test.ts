@@ -10,7 +10,7 @@ const text = globSync(join(import.meta.dirname, '../.github/**/*.yml'))
 
 test('the workflows call only scripts that exist', () => {
   const called = [...text.matchAll(/npm run ([\w:-]+)/g)].map(([, script]) => script);
-  expect(called).toContain('test:whole');
+  expect(called).toContain('test:night');
   expect(Object.keys(manifest.scripts)).toEqual(expect.arrayContaining(called));
 });
 

@@ -1,4 +1,4 @@
-/** Tests and rows that `.ci/run` leaves out, and that `npm run test:whole` and `test:all` run. */
+/** Tests and rows that `.ci/run` leaves out, and that `npm test -- --whole` and `--all` run. */
 import { testWhere } from './jest/lifecycle.ts';
 
 export const isAll = process.env.TESTS === 'all';

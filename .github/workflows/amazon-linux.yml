@@ -25,7 +25,7 @@ jobs:
           node-version: 26
           package-manager-cache: false
       - run: npm run build
-      - run: sh infra/package/launch.sh test/host/amazonLinux.ts > dist/first-boot.sh
+      - run: node test/host/amazonLinux.ts > dist/first-boot.sh
       - run: |
           docker run --rm --volume "$PWD/dist:/dist:ro" public.ecr.aws/amazonlinux/amazonlinux:2023 \
             bash /dist/first-boot.sh /dist/bundles/agent/etcd-agent.cjs

@@ -47,4 +47,4 @@ jobs:
       - uses: ./.github/actions/test
         with:
           name: shard-${{ strategy.job-index }}
-          command: npm run test:whole -- --again --shard=${{ matrix.shard }}
+          command: npm test -- --whole --again --shard=${{ matrix.shard }}

@@ -2,7 +2,8 @@
 // they are installed already. This is plain JavaScript without dependencies, because it runs before any package is
 // installed.
 //
-// Install scripts of packages do not run.
+// Install scripts of packages do not run. With `--linux`, it refuses other systems first. A script then starts its
+// program with `exec`, so that the program gets the signals that npm passes on.
 import './requireNode.mjs';
 import { spawnSync } from 'node:child_process';
 import { existsSync, lstatSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
@@ -11,6 +12,7 @@ import { join } from 'node:path';
 const project = join(import.meta.dirname, '../..');
 const lock = join(project, '.etcd-appliance-installing');
 
+if (process.argv[2] === '--linux') await import('./requireLinux.mjs');
 if (process.platform === 'win32')
   fail('A clone does not work on Windows itself. Use WSL 2 or the dev container: docs/local.md#macos-and-windows');
 

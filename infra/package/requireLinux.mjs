@@ -1,6 +1,5 @@
 // Ends the process unless it runs on Linux. The agent and the local AWS need /proc, GNU tools and all of 127.0.0.0/8.
-// This is plain JavaScript without dependencies, because it runs before anything is installed. The scripts of
-// package.json call it before `exec sh`, which Windows lacks.
+// This is plain JavaScript without dependencies, because it runs before anything is installed.
 const devContainer = 'open a clone of the repository in its dev container (.devcontainer/devcontainer.json)';
 
 if (process.platform !== 'linux') {

@@ -1,9 +1,9 @@
 // Removes optional peers from the output of `npm sbom`: typescript is one of valibot, and is not deployed. npm's own
 // --omit=dev and --omit=peer also remove deployed libraries that the tools use too.
-import { json } from 'node:stream/consumers';
+import { execFileSync } from 'node:child_process';
 
-const bill = await json(process.stdin);
-if (bill.components === undefined) throw new Error('npm sbom failed');
+const line = 'sbom --sbom-format=cyclonedx --package-lock-only --workspace=etcd-appliance-deployed --omit=optional';
+const bill = JSON.parse(execFileSync('npm', line.split(' '), { encoding: 'utf8' }));
 const optional = new Set(bill.components.filter(({ scope }) => scope === 'optional').map((one) => one['bom-ref']));
 const components = bill.components.filter((one) => !optional.has(one['bom-ref']));
 const dependencies = bill.dependencies

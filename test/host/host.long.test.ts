@@ -1,6 +1,6 @@
 /**
  * The user data, the launcher and the units under a real systemd. The scenarios share one cluster, and each of them can
- * run alone: `npm run test:host -- reboot 'power cut'`. The consoles are in test-output/host.
+ * run alone: `npm test -- --host reboot 'power cut'`. The consoles are in test-output/host.
  * The image is Debian 12, which has systemd 252 like Amazon Linux 2023. The hosts have no route to the outside. Without
  * device units, the mount of a missing volume fails at once, and not after 90 s.
  */

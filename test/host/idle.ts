@@ -1,5 +1,5 @@
 /**
- * `npm run test:host -- --idle`: prints what an idle agent with its children uses under systemd, for the last commit of
+ * `npm test -- --host --idle`: prints what an idle agent with its children uses under systemd, for the last commit of
  * 1.0 and for these sources. The figures depend on the machine, so nothing asserts them.
  */
 import { readFileSync } from 'node:fs';

@@ -25,9 +25,9 @@ const allowLoopbackAddresses = ['sh', '-c', 'echo 1 > /proc/sys/net/ipv4/conf/al
 /** Constant, so that the neighbours of a host still reach it after a reboot. */
 const macOf = (host: string) => `02:00:00:00:00:${Number(host).toString(16).padStart(2, '0')}`;
 
-/** @throws Error outside of the namespaces of `npm run test:host`, before it changes anything */
+/** @throws Error outside of the namespaces of `npm test -- --host`, before it changes anything */
 export async function createNetwork(): Promise<Network> {
-  if (!isApart()) throw new Error('hosts only boot in their own namespaces: run npm run test:host');
+  if (!isApart()) throw new Error('hosts only boot in their own namespaces: run npm test -- --host');
   await requireNoWayOut('');
   await ip('link set lo up');
   await ip(`link add ${bridge} up address ${macOf('1')} type bridge`);

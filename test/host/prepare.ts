@@ -19,9 +19,9 @@ export const consoles = join(import.meta.dirname, '../../test-output/host');
 
 /** @returns why hosts cannot boot here; null if they can */
 export function whyNoHosts(): string | null {
-  if (process.platform !== 'linux') return 'npm run test:host needs Linux, because it boots systemd in containers.';
+  if (process.platform !== 'linux') return 'npm test -- --host needs Linux, because it boots systemd in containers.';
   if (process.getuid?.() === 0) return null;
-  return 'npm run test:host needs root, because it mounts volumes and boots containers. Run it again with sudo.';
+  return 'npm test -- --host needs root, because it mounts volumes and boots containers. Run it again with sudo.';
 }
 
 export async function prepareHosts(say: (line: string) => void): Promise<void> {

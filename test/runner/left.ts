@@ -34,7 +34,6 @@ const given = process.argv.slice(2).join(' ');
 if (given === '') printLeft();
 else if (given === '--shards') printShards();
 else if (given === '--prepare') await installAllReleases();
-else if (given === '--save-times') console.log('npm run test:whole has saved the times with its results.');
 else if (given === '--help' || given === '-h') console.log(usage);
 else {
   console.error(`${given} is not an option.\n\n${usage}`);

@@ -29,6 +29,6 @@ test('each night has at most 20 jobs and 8 hours, and an hour with seeds that no
 });
 
 test('the command of a failure has its seed', () => {
-  expect(formatRepetition('test/a.test.ts', '7')).toBe('NIGHT_SEED=7 npm run test:all -- test/a.test.ts');
-  expect(formatRepetition('test/a.test.ts', '')).toBe('npm run test:all -- test/a.test.ts');
+  expect(formatRepetition('test/a.test.ts', '7')).toBe('NIGHT_SEED=7 npm test -- --all test/a.test.ts');
+  expect(formatRepetition('test/a.test.ts', '')).toBe('npm test -- --all test/a.test.ts');
 });

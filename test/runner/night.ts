@@ -51,5 +51,5 @@ export function measureNight(jobs: readonly Job[]): { readonly jobs: number; rea
 
 /** Returns the command that runs one file of a job again. */
 export function formatRepetition(file: string, seed: string): string {
-  return `${seed && `NIGHT_SEED=${seed} `}npm run test:all -- ${file}`;
+  return `${seed && `NIGHT_SEED=${seed} `}npm test -- --all ${file}`;
 }

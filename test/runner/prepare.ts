@@ -46,7 +46,7 @@ async function installEtcd(versions: readonly string[]): Promise<void> {
   }
 }
 
-/** Programs of other projects, which only `test:all` and `test:whole` use. */
+/** Programs of other projects, which only `--all` and `--whole` use. */
 export async function installCheckers(): Promise<void> {
   for (const tool of ['moto', 'cfn-lint', 'ministack'] as const)
     if (!pythonToolMissing(tool)) say(`${tool}: ${await installPythonTool(tool)}`);

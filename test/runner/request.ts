@@ -7,22 +7,24 @@ import { splitIntoShards } from './shards.ts';
 
 export const usage = `Usage: npm test -- [PART OF A FILE NAME ...] [OPTION ...]
 
-  npm test                   types, lint, unit tests, each state machine in the simulation, and the main job
-  npm run test:fast          only types, lint and the quick files
-  npm run test:slow          the other slow files. .ci/run runs them after npm test
-  npm run test:whole         what has not passed since the previous release, the stalest first. Records the results
-  npm run test:left          what test:whole has still to do
-  npm run test:night         the jobs of a night; --help has its options
-  npm run test:release       the long files
-  npm run test:all           all files but those of test:applications and test:host
+By default, it runs types, lint, the unit tests, each state machine in the simulation, and the main job.
+
+  --fast                     only types, lint and the quick files
+  --slow                     the other slow files. .ci/run runs them after npm test
+  --whole                    what has not passed since the previous release, the stalest first. Records the results
+  --release                  the long files
+  --applications             the files with real applications, such as Kubernetes and Patroni
+  --host                     the scenarios that boot instances as containers. It needs root
+  --all                      all files but those of --applications and --host
 
   --shard=N/COUNT            only this part of the files
-  --again                    with test:whole: also the files that have passed
-  --minutes=N                with test:whole: starts only files that, by their recorded times, end within N minutes
+  --again                    with --whole: also the files that have passed
+  --minutes=N                with --whole: starts only files that, by their recorded times, end within N minutes
   -t TEXT                    only the tests with this name
   -u, --update               records outlines and transcripts again
 
-Other options are jest's, written as --name=value. With SKIPS=fail, a skipped test fails the run.`;
+Other options are jest's, written as --name=value. With SKIPS=fail, a skipped test fails the run.
+npm run test:left lists what --whole has still to do, and npm run test:night the jobs of a night.`;
 
 export class UsageError extends Error {}
 
@@ -62,7 +64,7 @@ export function readRequest(args: readonly string[]): Request {
     .filter(({ name }) => !ownFlags.includes(name))
     .map(({ name, value }) => `--${name === 'update' ? 'updateSnapshot' : name}${value ? `=${value}` : ''}`);
   const suite = namedSuites.find((name) => flags.includes(name)) ?? 'usual';
-  if (flags.includes('minutes') && suite !== 'whole') throw new UsageError('Only npm run test:whole takes --minutes.');
+  if (flags.includes('minutes') && suite !== 'whole') throw new UsageError('Only npm test -- --whole takes --minutes.');
   const minutes = wholeNumber(values, 'minutes', Number.POSITIVE_INFINITY);
   return { suite, patterns: positionals, minutes, shard: values.shard?.toString(), flags, jestOptions };
 }

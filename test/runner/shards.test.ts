@@ -28,7 +28,7 @@ test.each([
   ['--shard=0/4', /--shard.*N\/COUNT/],
   ['--shard=5/4', /--shard.*N\/COUNT/],
   ['--whole --minutes=soon', /--minutes.*whole number/],
-  ['--minutes=5', /test:whole/],
+  ['--minutes=5', /--whole/],
   ['--shard', /--shard.*N\/COUNT/],
   ['runner/shards runner/shrads', /runner\/shrads/],
 ])('`npm test -- %s` is refused', (line, reason) => expect(() => choose(line)).toThrow(reason));

@@ -18,7 +18,7 @@ export async function continueWholeRun(
   { flags, jestOptions, minutes }: Pick<Request, 'flags' | 'jestOptions' | 'minutes'>,
 ): Promise<Count> {
   if (jestOptions.some((option) => option.startsWith('--testNamePattern')))
-    throw new UsageError('test:whole keeps the results of whole files. For single tests, use npm run test:all.');
+    throw new UsageError('--whole keeps the results of whole files. For single tests, use npm test -- --all.');
   let left = sortStalestFirst(flags.includes('again') ? files : listLeft(files));
   await prepareFor(left);
   if (left.some((file) => !isQuick(file) && !isSimulated(file))) await installCheckers();
@@ -74,6 +74,6 @@ export function describeProgress(files: readonly string[]): string {
   const release = findPreviousRelease()?.slice(0, 8) ?? "not in this clone's history";
   return [
     `${files.length - left.length} of ${files.length} slow and long files have passed since the previous release (${release}).`,
-    left.length > 0 ? `Left: ${describeWork(left)}. Continue with npm run test:whole.` : 'Nothing is left.',
+    left.length > 0 ? `Left: ${describeWork(left)}. Continue with npm test -- --whole.` : 'Nothing is left.',
   ].join('\n');
 }

@@ -1,4 +1,4 @@
-/** Scripts in place of systemd, which run the unit in their folder. `npm run test:host` has the real one. */
+/** Scripts in place of systemd, which run the unit in their folder. `npm test -- --host` has the real one. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemdUnit } from '../../../agent/host/systemdUnit.ts';

@@ -1,4 +1,4 @@
-/** Both supervisors keep one contract. `npm run test:host` runs it against the real systemd. */
+/** Both supervisors keep one contract. `npm test -- --host` runs it against the real systemd. */
 import { join } from 'node:path';
 import { describe, test } from '@jest/globals';
 import { supervisedChild } from '../../../agent/host/supervisedChild.ts';

@@ -25,8 +25,8 @@ async function install(): Promise<void> {
   const second = `new EtcdCluster(stack, 'Locks', { cluster: 'locks', vpc, members: 1, loadBalancer: true, metricsClients: [service] })`;
   appendFileSync(join(app, 'app.ts'), `${second}.connections.allowDefaultPortFrom(service);\n`);
   const readManifest = (name: string) => readFileSync(join(project, 'node_modules', name, 'package.json'), 'utf8');
-  const names = ['aws-cdk-lib', 'constructs', '@aws-sdk/client-lambda', 'esbuild', 'tsx', '@types/node'];
-  writeFileSync(join(app, 'package.json'), '{}');
+  const names = ['aws-cdk-lib', 'constructs', '@aws-sdk/client-lambda', 'esbuild', '@types/node'];
+  writeFileSync(join(app, 'package.json'), JSON.stringify({ type: 'module' }));
   await run('npm', [
     'install',
     '--ignore-scripts',
@@ -41,7 +41,7 @@ beforeAll(async () => {
   // As `cdk init` sets them.
   const flags = readFileSync(join(app, 'node_modules/aws-cdk-lib/recommended-feature-flags.json'), 'utf8');
   const zones = { [`availability-zones:account=${account}:region=${homeRegion}`]: zonesOf(homeRegion) };
-  await run('npx', ['tsx', 'app.ts'], {
+  await run('node', ['app.ts'], {
     CDK_DEFAULT_ACCOUNT: account,
     CDK_DEFAULT_REGION: homeRegion,
     CDK_OUTDIR: 'cdk.out',
@@ -54,6 +54,11 @@ afterAll(() => localAws?.close());
 
 const ofService = (type: string) =>
   createdResources(localAws.context).find((one) => one.stackName === 'Shop' && one.type === type)?.physicalId ?? '';
+
+test('a CommonJS project, as `cdk init` creates it, can load the construct', async () => {
+  const { stdout } = await run('node', ['--input-type=commonjs', '-p', "typeof require('etcd-appliance').EtcdCluster"]);
+  expect(stdout).toBe('function\n');
+});
 
 test('the app has valid types', async () => {
   const options = ['--noEmit', '--strict', '--skipLibCheck', '--module', 'nodenext', '--types', 'node'];

@@ -135,5 +135,6 @@ test('init writes an app that needs only cdk.json, and export and rehearse work 
 test('an older Node is refused, with the release that is needed', async () => {
   const { run } = openShell();
   await run('tar', ['-xzf', packed]);
-  await expect(run(installInstanceNode(), ['package/infra/package/bin.mjs', 'status'])).rejects.toThrow('Node 26');
+  for (const entry of ['bin.mjs', 'app.mjs'])
+    await expect(run(installInstanceNode(), [`package/infra/package/${entry}`, 'status'])).rejects.toThrow('Node 26');
 });

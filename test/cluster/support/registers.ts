@@ -22,7 +22,7 @@ interface RegistersOptions {
   /** Called before each operation. Default: the addresses of all instances. */
   readonly addresses?: () => readonly string[] | Promise<readonly string[]>;
   /**
-   * Interval between two operations, whether gets or puts. Default: 10 in `npm run test:all`, otherwise 25, which needs
+   * Interval between two operations, whether gets or puts. Default: 10 with `--all`, otherwise 25, which needs
    * less CPU time.
    */
   readonly everyMs?: number;

@@ -33,7 +33,7 @@ async function underLoad(cluster: TestCluster, etcd: string, to: string): Promis
   else await expectNewUrls();
 }
 
-/** `npm run test:all` adds a 2.x, which serves TLS and HTTP on different ports. */
+/** `npm test -- --all` adds a 2.x, which serves TLS and HTTP on different ports. */
 const versions = [latestPatch('3.5'), ...(isAll ? ['2.3.8'] : [])];
 
 test.each(versions)('etcd %s migrates to both transports, then to TLS only, without losing a write', async (etcd) => {

@@ -4,14 +4,15 @@ import { cpSync, existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
 import { build } from 'esbuild';
+import cdkJson from '../../../cdk.json' with { type: 'json' };
 import manifest from '../../../package.json' with { type: 'json' };
 import { newFolder } from '../../folders.ts';
 import { project } from '../../pages.ts';
 
-/** Runs a line in a clone without packages. Its Node reports this platform, and its npm only notes the call. */
-function runOn(platform: string, line: string) {
+/** Runs a line in a clone without packages. Its Node reports this platform and release, and its npm only notes the call. */
+function runOn(platform: string, line: string, node = process.versions.node) {
   const cwd = newFolder();
-  const launchers = ['bin.mjs', 'install.mjs', 'launch.sh', 'requireLinux.mjs', 'requireNode.mjs'].map(
+  const launchers = ['bin.mjs', 'install.mjs', 'requireLinux.mjs', 'requireNode.mjs'].map(
     (name) => `infra/package/${name}`,
   );
   for (const file of [...launchers, 'infra/cli/main.ts', 'package-lock.json'])
@@ -19,9 +20,9 @@ function runOn(platform: string, line: string) {
   const bin = join(cwd, 'bin');
   mkdirSync(bin);
   symlinkSync(process.execPath, join(bin, 'node'));
-  if (platform !== 'win32') symlinkSync('/bin/sh', join(bin, 'sh'));
   writeFileSync(join(bin, 'npm'), '#!/bin/sh\n: > installed\n', { mode: 0o755 });
-  writeFileSync(join(cwd, 'platform.cjs'), `Object.defineProperty(process, 'platform', { value: '${platform}' });`);
+  const values = JSON.stringify({ platform: { value: platform }, versions: { value: { ...process.versions, node } } });
+  writeFileSync(join(cwd, 'platform.cjs'), `Object.defineProperties(process, ${values});`);
   const env = { PATH: bin, NODE_OPTIONS: '--require ./platform.cjs' };
   const { status, stderr } = spawnSync('/bin/sh', ['-c', line], { cwd, env, encoding: 'utf8' });
   return { status, stderr, installs: existsSync(join(cwd, 'installed')) };
@@ -34,7 +35,7 @@ const refusedWith = (way: string) => ({ status: 1, stderr: expect.stringContaini
 test.each([
   scripts.start,
   scripts.test,
-  scripts['test:whole'],
+  scripts['test:night'],
   `${command} start`,
   `${command} rehearse --adopt`,
   `${command} selftest --local`,
@@ -44,6 +45,11 @@ test.each([
 
 test.each([scripts.start, scripts.test, `${command} status`])('Windows is refused too: %s', (line) => {
   expect(runOn('win32', line)).toEqual(refusedWith('WSL 2'));
+});
+
+test.each([scripts.start, scripts.build, cdkJson.app])('an older Node is refused in one line: %s', (line) => {
+  const stderr = expect.stringMatching(/^Node 26 .*\n$/);
+  expect(runOn('linux', line, '24.0.0')).toEqual({ status: 1, stderr, installs: false });
 });
 
 test.each([scripts.build, `${command} status`, `${command} selftest`])('macOS proceeds: %s', (line) => {

@@ -41,7 +41,7 @@ export interface Ec2 extends Service {
   /** Oldest first. Terminated instances are included as long as EC2 shows them. */
   instances(): readonly Instance[];
   machine(instanceId: string): Machine | null;
-  /** Runs the instances that boot from now on as other machines, such as the containers of `npm run test:host`. */
+  /** Runs the instances that boot from now on as other machines, such as the containers of `npm test -- --host`. */
   runOn(create: (source: MetadataSource) => Machine): void;
   /** Launches one instance. Its first state is `pending`. */
   launch(specification: LaunchSpecification, place: Place): Instance;

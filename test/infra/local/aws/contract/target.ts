@@ -1,5 +1,5 @@
 /**
- * What the contract tests call: the local AWS, and in `npm run test:all` also moto, whose responses must be the same.
+ * What the contract tests call: the local AWS, and in `npm test -- --all` also moto, whose responses must be the same.
  */
 
 import { afterAll, beforeAll, describe } from '@jest/globals';
