@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { App, Aspects } from 'aws-cdk-lib';
 import { AwsSolutionsChecks } from 'cdk-nag';
+import { temporaryAt } from '../agent/host/files.ts';
 import { bundlesContext, packagedBundles } from './cdk/operations/builtBundles.ts';
 import { buildBundles } from './cdk/operations/bundles.ts';
 import { settingsOfApp } from './cdk/settings/cdkJson.ts';
@@ -54,13 +55,9 @@ function main(): void {
  * be faster.
  */
 function withFreshBundles(folder: string, synth: (fresh: string) => void): void {
-  const fresh = `${folder}.${process.pid}`;
-  try {
-    synth(fresh);
-    if (!existsSync(folder)) renameFolder(fresh, folder);
-  } finally {
-    rmSync(fresh, { recursive: true, force: true });
-  }
+  using fresh = temporaryAt(`${folder}.${process.pid}`);
+  synth(fresh.path);
+  if (!existsSync(folder)) renameFolder(fresh.path, folder);
 }
 
 function renameFolder(fresh: string, folder: string): void {

@@ -26,6 +26,8 @@ export function sendProgrammingErrorsTo(newLog: Log): void {
 
 /** Returns the message of a caught error. If it is a programming error, also logs its stack. */
 export function describeError(error: unknown): string {
+  // `using` wraps the error of a failed clean-up in one without a reason, if its block has failed too.
+  if (error instanceof Error && error.name === 'SuppressedError' && 'error' in error) return describeError(error.error);
   logIfProgrammingError(error);
   return (error as Error | undefined)?.message ?? String(error);
 }

@@ -15,8 +15,20 @@ import {
   statSync,
   writeFileSync,
 } from 'node:fs';
-import { open, readdir } from 'node:fs/promises';
+import { open, readdir, rm } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
+
+/** Opens a file as `openSync` does. `using` closes it. */
+export function openDescriptor(path: string, flags = 'r', mode?: number): Disposable & { readonly fd: number } {
+  const fd = openSync(path, flags, mode);
+  return { fd, [Symbol.dispose]: () => closeSync(fd) };
+}
+
+/** Names a temporary file or folder. `using` removes it if it exists, and `await using` does that in a thread. */
+export function temporaryAt(path: string): Disposable & AsyncDisposable & { readonly path: string } {
+  const whole = { recursive: true, force: true };
+  return { path, [Symbol.dispose]: () => rmSync(path, whole), [Symbol.asyncDispose]: () => rm(path, whole) };
+}
 
 /** Writes to a temporary file, syncs it, renames it, and syncs the folder. */
 export function writeDurably(path: string, content: string | Buffer, mode = 0o600): void {
@@ -53,8 +65,8 @@ export async function syncTree(folder: string): Promise<void> {
     .filter((entry) => entry.isFile() || entry.isDirectory())
     .map(({ parentPath, name }) => join(parentPath, name));
   for (const path of [...below, folder]) {
-    const file = await open(path);
-    await file.sync().finally(() => file.close());
+    await using file = await open(path);
+    await file.sync();
   }
 }
 
@@ -65,12 +77,8 @@ export function isThere(path: string): boolean {
 
 /** Syncs a file's content, or the renames and deletions in a folder. */
 export function sync(path: string): void {
-  const folder = openSync(path, 'r');
-  try {
-    fsyncSync(folder);
-  } finally {
-    closeSync(folder);
-  }
+  using file = openDescriptor(path);
+  fsyncSync(file.fd);
 }
 
 /** Returns the free bytes of the file system; null if the folder does not exist. */

@@ -1,8 +1,9 @@
 /** Reads what was appended to a log file or to the journal. Of a flood, only the end is read. */
 import { execFile } from 'node:child_process';
-import { closeSync, openSync, readSync, statSync } from 'node:fs';
+import { readSync, statSync } from 'node:fs';
 import { promisify } from 'node:util';
 import type { LogLevel, RawLine } from '#model/reports/logLines.ts';
+import { openDescriptor } from './files.ts';
 
 export interface Appended {
   readonly lines: readonly RawLine[];
@@ -43,12 +44,8 @@ function readLines(file: string, from: number, size: number) {
   if (size <= from) return { lines: [], end: from, skipped: 0 };
   const start = Math.max(from, size - mostBytes);
   const bytes = Buffer.alloc(size - start);
-  const opened = openSync(file, 'r');
-  try {
-    readSync(opened, bytes, 0, bytes.length, start);
-  } finally {
-    closeSync(opened);
-  }
+  using opened = openDescriptor(file);
+  readSync(opened.fd, bytes, 0, bytes.length, start);
   const [first, end] = [start === from ? 0 : bytes.indexOf('\n') + 1, bytes.lastIndexOf('\n') + 1];
   const texts = bytes.toString('utf8', first, end).split('\n').slice(0, -1);
   return { lines: texts.map((text) => ({ text })), end: start + end, skipped: start + first - from };

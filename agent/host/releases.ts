@@ -13,7 +13,7 @@ import { bucketKeys } from '../protocol.ts';
 import type { Download } from './bucket.ts';
 import { unpackVerified } from './checksums.ts';
 import { describeError } from './errors.ts';
-import { makeFolder, removeDurably, renameDurably, syncTree } from './files.ts';
+import { makeFolder, removeDurably, renameDurably, syncTree, temporaryAt } from './files.ts';
 import type { Log } from './log.ts';
 import { readStartTime } from './processes.ts';
 
@@ -162,13 +162,10 @@ async function unpack(archive: Readable, sha256: string, folder: string, version
   const work = join(folder, `.${version}.${process.pid}`);
   rmSync(work, { recursive: true, force: true });
   makeFolder(work);
-  try {
-    await unpackRelease(archive, work, sha256);
-    if (!existsSync(join(work, 'etcd'))) throw new Error('the archive contains no etcd');
-    await syncTree(work);
-    removeRelease(join(folder, version));
-    renameDurably(work, join(folder, version));
-  } finally {
-    rmSync(work, { recursive: true, force: true });
-  }
+  using _removed = temporaryAt(work);
+  await unpackRelease(archive, work, sha256);
+  if (!existsSync(join(work, 'etcd'))) throw new Error('the archive contains no etcd');
+  await syncTree(work);
+  removeRelease(join(folder, version));
+  renameDurably(work, join(folder, version));
 }

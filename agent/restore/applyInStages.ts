@@ -5,7 +5,7 @@
  * The etcd of a stage has an id that is no member's. It applies committed entries like a member that is joining, but
  * never leads, so it adds no entry of its own and lets no lease expire.
  */
-import { copyFile, link, mkdir, rm } from 'node:fs/promises';
+import { copyFile, link, mkdir } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { stepTimeoutMs } from '#model/rules/deadlines.ts';
@@ -26,6 +26,7 @@ import {
   surveyLog,
 } from '#storage/wal/survey.ts';
 import { buildHardStateRecord, buildMetadataRecord } from '#storage/wal/writer.ts';
+import { temporaryAt } from '../host/files.ts';
 import { rethrowDamage } from './loadFailures.ts';
 import { runAlone } from './runAlone.ts';
 
@@ -69,15 +70,10 @@ export async function applyInStages(data: StagedData, { binary, memoryBytes }: S
     const next = findEndOfStage(log, Math.max(end, readAppliedIndexOrZero(dataDir)), mostBytes);
     if (next === null) return;
     end = next;
-    try {
-      await writeStage(stageDir, dataDir, { log, snapshot, end });
-      const member = { name: 'stage', version, dataDir: stageDir, v2Api: true, appliesUpTo: end };
-      await runAlone(binary, member, stepTimeoutMs(stageTimeoutMs, dataSize(dataDir)), () =>
-        awaitCommit(dataDir, next),
-      );
-    } finally {
-      await rm(stageDir, { recursive: true, force: true });
-    }
+    await using _removed = temporaryAt(stageDir);
+    await writeStage(stageDir, dataDir, { log, snapshot, end });
+    const member = { name: 'stage', version, dataDir: stageDir, v2Api: true, appliesUpTo: end };
+    await runAlone(binary, member, stepTimeoutMs(stageTimeoutMs, dataSize(dataDir)), () => awaitCommit(dataDir, next));
   }
 }
 

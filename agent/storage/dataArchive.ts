@@ -178,13 +178,8 @@ function requireSequence(names: readonly string[]): void {
 
 /** Yields nothing if the file does not exist. */
 async function* readFileIfThere(path: string, name: string): AsyncGenerator<TarFile> {
-  const file = await openIfThere(path);
-  if (file === null) return;
-  try {
-    yield await toTarFile(file, name);
-  } finally {
-    await file.close();
-  }
+  await using file = await openIfThere(path);
+  if (file !== null) yield await toTarFile(file, name);
 }
 
 /** Returns null if etcd has deleted the file since it was listed. */

@@ -1,6 +1,7 @@
 /** Reads the files that are needed whole, such as cdk.json and certificates. */
-import { closeSync, openSync, readSync } from 'node:fs';
+import { readSync } from 'node:fs';
 import { Fault } from '#model/reports/faults.ts';
+import { openDescriptor } from '../../agent/host/files.ts';
 
 /** The largest real ones are a template and a bundle of all public CAs, with less than 1 MiB each. */
 const mostMiB = 16;
@@ -11,15 +12,11 @@ const mostMiB = 16;
  */
 export function readSmallFile(file: string): string {
   const content = Buffer.allocUnsafe(mostMiB * 2 ** 20 + 1);
-  const descriptor = openSync(file, 'r');
-  try {
-    for (let filled = 0; filled < content.length;) {
-      const bytes = readSync(descriptor, content, filled, content.length - filled, null);
-      if (bytes === 0) return new TextDecoder().decode(content.subarray(0, filled));
-      filled += bytes;
-    }
-  } finally {
-    closeSync(descriptor);
+  using opened = openDescriptor(file);
+  for (let filled = 0; filled < content.length;) {
+    const bytes = readSync(opened.fd, content, filled, content.length - filled, null);
+    if (bytes === 0) return new TextDecoder().decode(content.subarray(0, filled));
+    filled += bytes;
   }
   throw new Fault(
     'InvalidInput',

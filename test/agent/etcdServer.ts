@@ -28,7 +28,7 @@ export async function singleMember(version: string, address: string, folder: str
   return { binary: await resolveEtcd(version), arguments: buildEtcdArguments(spec), dataDir };
 }
 
-export interface EtcdServer {
+export interface EtcdServer extends AsyncDisposable {
   readonly address: string;
   readonly dataDir: string;
   kill(): Promise<void>;
@@ -54,6 +54,9 @@ export async function startEtcd(
     address,
     dataDir,
     kill,
+    [Symbol.asyncDispose](this: EtcdServer) {
+      return this.stop();
+    },
     async stop() {
       await kill();
       rmSync(folder, { recursive: true, force: true });

@@ -23,17 +23,13 @@ export async function reportAdoption(rows: readonly string[]): Promise<void> {
 }
 
 async function adoption(options: TestClusterOptions, members: number): Promise<OperationResult> {
-  const cluster = await openTestCluster(options);
-  try {
-    const silent = { say() {}, show() {} };
-    const { succeeded, headline, clients, tookMs } = await adoptUnderLoad(
-      cluster,
-      { from: options.etcd, members, everyMs },
-      silent,
-    );
-    if (!succeeded) throw new Error(headline);
-    return { ...clients, lost: 0, seconds: tookMs / 1_000 };
-  } finally {
-    await cluster.close();
-  }
+  await using cluster = await openTestCluster(options);
+  const silent = { say() {}, show() {} };
+  const { succeeded, headline, clients, tookMs } = await adoptUnderLoad(
+    cluster,
+    { from: options.etcd, members, everyMs },
+    silent,
+  );
+  if (!succeeded) throw new Error(headline);
+  return { ...clients, lost: 0, seconds: tookMs / 1_000 };
 }

@@ -49,38 +49,34 @@ export async function reportArchiveCost(etcd: string, rounds: number): Promise<v
   ];
   printHeader([...columns, ...sizesMiB.map((size) => `dollars a month with ${size} MiB of data`)]);
   for (const rate of ratesPerSecond) {
-    const server = await startEtcd(etcd, ownAddress(1));
-    try {
-      await eventually('etcd', () => write(server.address, etcd, 'first', 'x').then(() => true), 60_000);
-      const archiver = startArchiver({ address: server.address, dataDir: server.dataDir, version: etcd });
-      const target = { addresses: [server.address], version: etcd };
-      let storedBytes = 0;
-      const times: Round[] = [];
-      for (let round = 0; round < rounds; round++) {
-        const [archived, alone]: [number[], number[]] = [[], []];
-        // In this order, a disk that becomes slower or faster affects both.
-        for (const isArchived of [true, false, false, true]) {
-          const before = await archiver.run(isArchived);
-          (isArchived ? archived : alone).push(...(await timesOf(target, 1_000 / rate)));
-          const after = await archiver.run(false);
-          storedBytes += after - before;
-        }
-        times.push({ measured: archived, baseline: alone });
+    await using server = await startEtcd(etcd, ownAddress(1));
+    await eventually('etcd', () => write(server.address, etcd, 'first', 'x').then(() => true), 60_000);
+    const archiver = startArchiver({ address: server.address, dataDir: server.dataDir, version: etcd });
+    const target = { addresses: [server.address], version: etcd };
+    let storedBytes = 0;
+    const times: Round[] = [];
+    for (let round = 0; round < rounds; round++) {
+      const [archived, alone]: [number[], number[]] = [[], []];
+      // In this order, a disk that becomes slower or faster affects both.
+      for (const isArchived of [true, false, false, true]) {
+        const before = await archiver.run(isArchived);
+        (isArchived ? archived : alone).push(...(await timesOf(target, 1_000 / rate)));
+        const after = await archiver.run(false);
+        storedBytes += after - before;
       }
-      archiver.end();
-      // A busy machine sends fewer writes than the rate, so the length of the periods would give too low a price.
-      const seconds = times.flatMap(({ measured }) => measured).length / rate;
-      const cost =
-        partsPerSecond * monthSeconds * (prices.putRequest + prices.itemWrite) +
-        ((storedBytes / seconds) * keptDays * daySeconds * prices.gigabyteMonth) / 1e9;
-      const { measured: archived, baseline: alone } = poolQuantiles(times, 0.99);
-      const costs = sizesMiB.map((size) => cost + backupCost(rate, size * 1024 ** 2));
-      const figures = [archived, alone, archived / alone, describeRatioInterval(times, 0.99), ...costs];
-      const cells = figures.map((one) => (typeof one === 'number' ? one.toFixed(2) : one));
-      process.stdout.write(`| ${[rate, ...cells].join(' | ')} |\n`);
-    } finally {
-      await server.stop();
+      times.push({ measured: archived, baseline: alone });
     }
+    archiver.end();
+    // A busy machine sends fewer writes than the rate, so the length of the periods would give too low a price.
+    const seconds = times.flatMap(({ measured }) => measured).length / rate;
+    const cost =
+      partsPerSecond * monthSeconds * (prices.putRequest + prices.itemWrite) +
+      ((storedBytes / seconds) * keptDays * daySeconds * prices.gigabyteMonth) / 1e9;
+    const { measured: archived, baseline: alone } = poolQuantiles(times, 0.99);
+    const costs = sizesMiB.map((size) => cost + backupCost(rate, size * 1024 ** 2));
+    const figures = [archived, alone, archived / alone, describeRatioInterval(times, 0.99), ...costs];
+    const cells = figures.map((one) => (typeof one === 'number' ? one.toFixed(2) : one));
+    process.stdout.write(`| ${[rate, ...cells].join(' | ')} |\n`);
   }
 }
 

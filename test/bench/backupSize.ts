@@ -21,20 +21,16 @@ export async function reportBackupSize(version: string, sizesMiB: readonly numbe
   printHeader(['database (MiB)', 'compressed (MiB)', 'backup (MiB)', 'ratio', 'ratio with the whole log']);
   for (const sizeMiB of sizesMiB) {
     const flags = [`--snapshot-count=${entriesPerSnapshot}`, `--quota-backend-bytes=${8 * 1024 ** 3}`];
-    const server = await startEtcd(version, ownAddress(1), undefined, flags);
-    try {
-      await fillUntilRaftSnapshot(server, version, sizeMiB);
-      const readDatabase = () => openSnapshot(server.address, version, timeoutMs);
-      const database = await readDatabase();
-      const compressedBytes = await countBytes(compressStream(database.content));
-      const backupBytes = await countBytes(archiveMember(server.dataDir, readDatabase, 'needed'));
-      const wholeBytes = await countBytes(archiveMember(server.dataDir, readDatabase, 'whole'));
-      const sizes = [database.bytes, compressedBytes, backupBytes].map((bytes) => Math.round(bytes / 1024 ** 2));
-      const ratios = [backupBytes, wholeBytes].map((bytes) => (bytes / compressedBytes).toFixed(2));
-      process.stdout.write(`| ${[...sizes, ...ratios].join(' | ')} |\n`);
-    } finally {
-      await server.stop();
-    }
+    await using server = await startEtcd(version, ownAddress(1), undefined, flags);
+    await fillUntilRaftSnapshot(server, version, sizeMiB);
+    const readDatabase = () => openSnapshot(server.address, version, timeoutMs);
+    const database = await readDatabase();
+    const compressedBytes = await countBytes(compressStream(database.content));
+    const backupBytes = await countBytes(archiveMember(server.dataDir, readDatabase, 'needed'));
+    const wholeBytes = await countBytes(archiveMember(server.dataDir, readDatabase, 'whole'));
+    const sizes = [database.bytes, compressedBytes, backupBytes].map((bytes) => Math.round(bytes / 1024 ** 2));
+    const ratios = [backupBytes, wholeBytes].map((bytes) => (bytes / compressedBytes).toFixed(2));
+    process.stdout.write(`| ${[...sizes, ...ratios].join(' | ')} |\n`);
   }
 }
 

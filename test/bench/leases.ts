@@ -26,25 +26,21 @@ interface Times {
 
 /** Recovers the same state in turn with and without its leases, each of which has a key. */
 export async function reportLeases(etcd: string, members: number, rounds: number): Promise<void> {
-  const cluster = await createdCluster({ members, etcd, tls: true });
-  try {
-    const to = await fill(cluster, members);
-    const times: Record<LeaseChoice, Times[]> = { keep: [], revoke: [] };
-    printHeader(['leases', 'RecoverCluster (s)', 'of that, loading (s)', "the plan's estimate (s)"]);
-    for (let round = 0; round < rounds; round++)
-      for (const leases of ['keep', 'revoke'] as const) {
-        const { whole, loading, estimated } = await measureRecovery(cluster, to, leases);
-        times[leases].push({ whole, loading, estimated });
-        process.stdout.write(`| ${leases} | ${whole.toFixed(1)} | ${loading.toFixed(1)} | ${estimated} |\n`);
-        const [{ address = '' } = {}] = await settled(cluster, members, longestWaitMs);
-        expect((await createLeaseClient(address).readKeys()).size).toBe(leases === 'keep' ? count : 0);
-      }
-    const ratioOf = (part: keyof Times) =>
-      (median(times.revoke.map((one) => one[part])) / median(times.keep.map((one) => one[part]))).toFixed(2);
-    process.stdout.write(`| ratio of the medians | ${ratioOf('whole')} | ${ratioOf('loading')} | |\n`);
-  } finally {
-    await cluster.close();
-  }
+  await using cluster = await createdCluster({ members, etcd, tls: true });
+  const to = await fill(cluster, members);
+  const times: Record<LeaseChoice, Times[]> = { keep: [], revoke: [] };
+  printHeader(['leases', 'RecoverCluster (s)', 'of that, loading (s)', "the plan's estimate (s)"]);
+  for (let round = 0; round < rounds; round++)
+    for (const leases of ['keep', 'revoke'] as const) {
+      const { whole, loading, estimated } = await measureRecovery(cluster, to, leases);
+      times[leases].push({ whole, loading, estimated });
+      process.stdout.write(`| ${leases} | ${whole.toFixed(1)} | ${loading.toFixed(1)} | ${estimated} |\n`);
+      const [{ address = '' } = {}] = await settled(cluster, members, longestWaitMs);
+      expect((await createLeaseClient(address).readKeys()).size).toBe(leases === 'keep' ? count : 0);
+    }
+  const ratioOf = (part: keyof Times) =>
+    (median(times.revoke.map((one) => one[part])) / median(times.keep.map((one) => one[part]))).toFixed(2);
+  process.stdout.write(`| ratio of the medians | ${ratioOf('whole')} | ${ratioOf('loading')} | |\n`);
 }
 
 /** Returns a time at which the archive has all leases. */

@@ -32,25 +32,25 @@ export async function operateUnderLoad(
   start: (cluster: TestCluster) => Promise<string>,
 ): Promise<OperationResult> {
   const { etcd } = options;
-  const cluster = await openTestCluster({ ...options, tls: true, settings: { recordTtlSeconds: defaultTtlSeconds } });
+  await using cluster = await openTestCluster({
+    ...options,
+    tls: true,
+    settings: { recordTtlSeconds: defaultTtlSeconds },
+  });
   const { identity } = cluster;
   const of = (addresses: readonly string[]) => ({ addresses, version: etcd, ...(identity && { identity }) });
   let load: Awaited<ReturnType<typeof startLoad>> | undefined;
-  try {
-    await cluster.ended(cluster.firstExecution);
-    const followed = await followDns(cluster, (addresses) => void load?.aim(of(addresses)), defaultTtlSeconds);
-    load = await startLoad({ target: of(followed.addresses()), everyMs });
-    const began = performance.now();
-    const end = await cluster.ended(await start(cluster));
-    const seconds = (performance.now() - began) / 1000;
-    if (end.status !== 'SUCCEEDED') throw new Error(`the operation ${end.status}: ${end.error}: ${end.cause}`);
-    const result = await load.stop();
-    followed.stop();
-    const [first] = await cluster.localAws.instances();
-    return { ...result, seconds, lost: await lostAt(first?.address ?? '', etcd, result.acknowledged) };
-  } finally {
-    await cluster.close();
-  }
+  await cluster.ended(cluster.firstExecution);
+  const followed = await followDns(cluster, (addresses) => void load?.aim(of(addresses)), defaultTtlSeconds);
+  load = await startLoad({ target: of(followed.addresses()), everyMs });
+  const began = performance.now();
+  const end = await cluster.ended(await start(cluster));
+  const seconds = (performance.now() - began) / 1000;
+  if (end.status !== 'SUCCEEDED') throw new Error(`the operation ${end.status}: ${end.error}: ${end.cause}`);
+  const result = await load.stop();
+  followed.stop();
+  const [first] = await cluster.localAws.instances();
+  return { ...result, seconds, lost: await lostAt(first?.address ?? '', etcd, result.acknowledged) };
 }
 
 /** Returns how many acknowledged keys are missing. */

@@ -38,14 +38,10 @@ const periods: readonly Period[] = [
 export async function reportOverhead(version: string, sizes: readonly number[], seconds: number): Promise<void> {
   for (const size of sizes) {
     const settings = { defragmentAbovePercent: 100 };
-    const cluster = await createdCluster({ members: 3, etcd: version, tls: true, settings });
-    try {
-      await fill(cluster, size);
-      await archived({ cluster, version, seconds });
-      await measure({ cluster, version, seconds });
-    } finally {
-      await cluster.close();
-    }
+    await using cluster = await createdCluster({ members: 3, etcd: version, tls: true, settings });
+    await fill(cluster, size);
+    await archived({ cluster, version, seconds });
+    await measure({ cluster, version, seconds });
   }
 }
 

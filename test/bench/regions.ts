@@ -39,19 +39,15 @@ export async function reportLatency(etcd: string, roundTripsMs: readonly number[
     '\n| round trip (ms) | at the leader (ms) | at a follower in the home region (ms) | at a member of the second region (ms) |\n|---|---|---|---|\n',
   );
   for (const roundTripMs of roundTripsMs) {
-    const cluster = await openTestCluster({ members: [3, 2], etcd, tls: true, roundTripMs });
-    try {
-      await cluster.ended(cluster.firstExecution);
-      await eventuallyLedFromHome(cluster);
-      const [home = [], away = []] = await membersByRegion(cluster);
-      const leader = home.find(({ member }) => member?.isLeader);
-      const follower = home.find(({ member }) => !member?.isLeader);
-      const times = [];
-      for (const one of [leader, follower, away[0]]) times.push(await writesAt(one?.address ?? '', etcd));
-      process.stdout.write(`| ${roundTripMs} | ${times.map((ms) => ms.toFixed(1)).join(' | ')} |\n`);
-    } finally {
-      await cluster.close();
-    }
+    await using cluster = await openTestCluster({ members: [3, 2], etcd, tls: true, roundTripMs });
+    await cluster.ended(cluster.firstExecution);
+    await eventuallyLedFromHome(cluster);
+    const [home = [], away = []] = await membersByRegion(cluster);
+    const leader = home.find(({ member }) => member?.isLeader);
+    const follower = home.find(({ member }) => !member?.isLeader);
+    const times = [];
+    for (const one of [leader, follower, away[0]]) times.push(await writesAt(one?.address ?? '', etcd));
+    process.stdout.write(`| ${roundTripMs} | ${times.map((ms) => ms.toFixed(1)).join(' | ')} |\n`);
   }
 }
 
@@ -106,17 +102,13 @@ export async function reportThreeRegions(rounds: number, etcd: string, roundTrip
   // After a few moves of the leadership, the agents wait for a while before they bring it home again. So each round has
   // a new cluster, which loses its home last.
   for (let round = 0; round < rounds; round++) {
-    const cluster = await createdCluster({ members: [1, 1, 1], etcd, tls: true, roundTripMs });
-    try {
-      if (round === 0) {
-        await reportCostOfAgents(cluster, rounds, etcd);
-        printHeader(['1 + 1 + 1', ...resultColumns]);
-      }
-      for (const region of threeTestRegions.toReversed())
-        note(`loss of ${region}`, await measureLoss(cluster, region, etcd));
-    } finally {
-      await cluster.close();
+    await using cluster = await createdCluster({ members: [1, 1, 1], etcd, tls: true, roundTripMs });
+    if (round === 0) {
+      await reportCostOfAgents(cluster, rounds, etcd);
+      printHeader(['1 + 1 + 1', ...resultColumns]);
     }
+    for (const region of threeTestRegions.toReversed())
+      note(`loss of ${region}`, await measureLoss(cluster, region, etcd));
   }
   const input = { ...spread(1, 1), addRegion: threeTestRegions[2] };
   const start = (fromTwo: TestCluster) => startRegionChange(fromTwo, input);

@@ -19,23 +19,19 @@ export async function reportTuning(version: string, sizes: readonly number[]): P
 }
 
 async function measure(version: string, size: number, settings: (typeof variants)[number]) {
-  const cluster = await createdCluster({ members: 1, etcd: version, tls: true, settings });
-  try {
-    const [[member], pids, count] = [
-      await cluster.members(),
-      await etcdPids(cluster),
-      Math.round(size * largeValue.perMiB),
-    ];
-    const load = await startGoLoad(cluster, { keys: count, count, bytes: largeValue.bytes });
-    const beganMs = Date.now();
-    return await withoutAgents(cluster, async () => {
-      await load.ended;
-      const speed = [Math.round((1_000 * count) / (Date.now() - beganMs)), cpuSeconds(pids)];
-      // Maps the whole database, as each comparison and compaction does.
-      await readHash({ address: member?.address ?? '', version }, 0, 60_000);
-      return [...speed, mostMiB(pids, 'VmRSS'), mostMiB(pids, 'RssAnon')];
-    });
-  } finally {
-    await cluster.close();
-  }
+  await using cluster = await createdCluster({ members: 1, etcd: version, tls: true, settings });
+  const [[member], pids, count] = [
+    await cluster.members(),
+    await etcdPids(cluster),
+    Math.round(size * largeValue.perMiB),
+  ];
+  const load = await startGoLoad(cluster, { keys: count, count, bytes: largeValue.bytes });
+  const beganMs = Date.now();
+  return await withoutAgents(cluster, async () => {
+    await load.ended;
+    const speed = [Math.round((1_000 * count) / (Date.now() - beganMs)), cpuSeconds(pids)];
+    // Maps the whole database, as each comparison and compaction does.
+    await readHash({ address: member?.address ?? '', version }, 0, 60_000);
+    return [...speed, mostMiB(pids, 'VmRSS'), mostMiB(pids, 'RssAnon')];
+  });
 }

@@ -1,8 +1,3 @@
-/**
- * Restarts a cluster without members: one instance claims the stored data and becomes the first member, and the others
- * join.
- */
-import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   type ClusterOrigin,
@@ -22,7 +17,7 @@ import { listAlarmNames } from '#storage/schema/alarmMessages.ts';
 import type { ClusterRecord } from '../../clients/aws/record.ts';
 import { connectToRunningEtcd } from '../../clients/etcd/currentClient.ts';
 import { describeError } from '../../host/errors.ts';
-import { syncTree } from '../../host/files.ts';
+import { syncTree, temporaryAt } from '../../host/files.ts';
 import { NotLoaded } from '../../restore/loadFailures.ts';
 import type { AgentContext } from '../runtime/context.ts';
 import { createConfirmations } from '../runtime/view/confirmations.ts';
@@ -148,24 +143,21 @@ async function restoreFirstMember(
   };
   const namedSpec = { ...spec, members: [{ name: spec.name, peerUrl: getPeerUrl(spec) }] };
   const folder = disk.beginRestore();
-  try {
-    const unpacked = join(folder, 'data');
-    const target = { name: spec.name, dataDir: unpacked, peerUrl: getPeerUrl(spec), install: first.install };
-    const shortfalls = await restoreData(context, data, target);
-    if (spec.tls !== undefined) await secureData(context, data, target, spec.tls);
-    await syncTree(folder);
-    const current = await record.readDormant();
-    if (current?.token !== token || (await isReplacedByRecovery(record, current)))
-      throw new Error('RecoverCluster has chosen other data for the cluster');
-    await recordShortfalls(record, current, shortfalls);
-    await record.claimStart(identity.instanceId, disk.claim() ?? disk.newClaim(), identity.zone);
-    disk.own(identity.instanceId);
-    disk.keepMember(namedSpec);
-    notes.noteVoters([identity.instanceId]);
-    disk.resumeWith(unpacked, data);
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
-  }
+  using _removed = temporaryAt(folder);
+  const unpacked = join(folder, 'data');
+  const target = { name: spec.name, dataDir: unpacked, peerUrl: getPeerUrl(spec), install: first.install };
+  const shortfalls = await restoreData(context, data, target);
+  if (spec.tls !== undefined) await secureData(context, data, target, spec.tls);
+  await syncTree(folder);
+  const current = await record.readDormant();
+  if (current?.token !== token || (await isReplacedByRecovery(record, current)))
+    throw new Error('RecoverCluster has chosen other data for the cluster');
+  await recordShortfalls(record, current, shortfalls);
+  await record.claimStart(identity.instanceId, disk.claim() ?? disk.newClaim(), identity.zone);
+  disk.own(identity.instanceId);
+  disk.keepMember(namedSpec);
+  notes.noteVoters([identity.instanceId]);
+  disk.resumeWith(unpacked, data);
   return namedSpec;
 }
 

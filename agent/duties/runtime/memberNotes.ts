@@ -32,13 +32,9 @@ export function createMemberNotes(state: string): MemberNotes {
       const text = JSON.stringify(reached).padEnd(progressBytes);
       if (!progress.exists()) return writeDurably(progress.path, text);
       // Written in place: one flush and no change of the folder, since this happens up to once a second.
-      const file = await open(progress.path, 'r+');
-      try {
-        await file.write(text, 0);
-        await file.datasync();
-      } finally {
-        await file.close();
-      }
+      await using file = await open(progress.path, 'r+');
+      await file.write(text, 0);
+      await file.datasync();
     },
     forgetMember: () => removeMarkers(progress, voters),
     voters: voters.read,

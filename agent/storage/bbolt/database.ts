@@ -3,10 +3,11 @@
  * same from etcd 3.0 to 3.7 (go.etcd.io/bbolt: internal/common/{meta,page,bucket}.go). All numbers are little-endian.
  */
 
-import { closeSync, fstatSync, fsyncSync, openSync, readSync, writeSync } from 'node:fs';
+import { fstatSync, fsyncSync, readSync, writeSync } from 'node:fs';
 import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { hashFileContent } from '../../host/checksums.ts';
+import { openDescriptor } from '../../host/files.ts';
 import { chooseNewestMeta, metaBytes, noFreelist, parseMeta } from './meta.ts';
 
 export const getDatabasePath = (dataDir: string) => join(dataDir, 'member', 'snap', 'db');
@@ -42,31 +43,23 @@ export function readBucketValues(database: string, bucket: string): readonly Buc
  * @param after only later keys are returned
  */
 export function* iterateBucketValues(database: string, bucket: string, after?: Buffer): Generator<BucketValue> {
-  const file = openSync(database, 'r');
-  try {
-    for (let last = after, isComplete = false; !isComplete;)
-      try {
-        for (const value of readBucket(openNewestCommit(file, database), bucket, last)) {
-          last = value.key;
-          yield value;
-        }
-        isComplete = true;
-      } catch (error) {
-        if (!(error instanceof Outdated)) throw error;
+  using file = openDescriptor(database);
+  for (let last = after, isComplete = false; !isComplete;)
+    try {
+      for (const value of readBucket(openNewestCommit(file.fd, database), bucket, last)) {
+        last = value.key;
+        yield value;
       }
-  } finally {
-    closeSync(file);
-  }
+      isComplete = true;
+    } catch (error) {
+      if (!(error instanceof Outdated)) throw error;
+    }
 }
 
 /** Returns whether a bucket exists, also an empty one. etcd must be stopped. Throws like `readBucketValues`. */
 export function hasBucket(database: string, bucket: string): boolean {
-  const file = openSync(database, 'r');
-  try {
-    return findTopPage(openNewestCommit(file, database), bucket) !== null;
-  } finally {
-    closeSync(file);
-  }
+  using file = openDescriptor(database);
+  return findTopPage(openNewestCommit(file.fd, database), bucket) !== null;
 }
 
 /** etcd has committed again, so a page may have been reused. */
@@ -141,22 +134,18 @@ export interface BucketPages extends Pick<Commit, 'pageBytes' | 'listsFreePages'
 
 /** Returns the pages of a bucket; null if it has none of its own. etcd must be stopped. Throws like `readBucketValues`. */
 export function readBucketPages(database: string, bucket: string): BucketPages | null {
-  const file = openSync(database, 'r');
-  try {
-    const commit = openNewestCommit(file, database);
-    const { pageBytes, listsFreePages } = commit;
-    const top = findTopPage(commit, bucket);
-    if (top === null || top.bytes.length < pageBytes) return null;
-    const ids: number[] = [];
-    function notePages(page: PlacedBytes): PlacedBytes {
-      for (let at = page.at; at < page.at + page.bytes.length; at += pageBytes) ids.push(at / pageBytes);
-      return page;
-    }
-    for (const _ of readLeaves(notePages(top), (id) => notePages(commit.page(id))));
-    return { ids, pageBytes, listsFreePages };
-  } finally {
-    closeSync(file);
+  using file = openDescriptor(database);
+  const commit = openNewestCommit(file.fd, database);
+  const { pageBytes, listsFreePages } = commit;
+  const top = findTopPage(commit, bucket);
+  if (top === null || top.bytes.length < pageBytes) return null;
+  const ids: number[] = [];
+  function notePages(page: PlacedBytes): PlacedBytes {
+    for (let at = page.at; at < page.at + page.bytes.length; at += pageBytes) ids.push(at / pageBytes);
+    return page;
   }
+  for (const _ of readLeaves(notePages(top), (id) => notePages(commit.page(id))));
+  return { ids, pageBytes, listsFreePages };
 }
 
 /**
@@ -164,15 +153,11 @@ export function readBucketPages(database: string, bucket: string): BucketPages |
  * Throws like `readBucketValues`.
  */
 export function readLastRevision(database: string): number {
-  const file = openSync(database, 'r');
-  try {
-    const commit = openNewestCommit(file, database);
-    const top = findTopPage(commit, 'key');
-    // Each key of this bucket begins with its revision, big-endian.
-    return top === null ? 0 : Number(readLastLeaf(top, commit.page).at(-1)?.key.readBigUInt64BE() ?? 0);
-  } finally {
-    closeSync(file);
-  }
+  using file = openDescriptor(database);
+  const commit = openNewestCommit(file.fd, database);
+  const top = findTopPage(commit, 'key');
+  // Each key of this bucket begins with its revision, big-endian.
+  return top === null ? 0 : Number(readLastLeaf(top, commit.page).at(-1)?.key.readBigUInt64BE() ?? 0);
 }
 
 function readLastLeaf(top: PlacedBytes, page: Commit['page']): readonly BucketValue[] {
@@ -194,14 +179,10 @@ export function parseDeclaredBytes(head: Buffer): number | null {
 
 /** As `parseDeclaredBytes`, for a file. */
 export function readDeclaredBytes(database: string): number {
-  const file = openSync(database, 'r');
+  using file = openDescriptor(database);
   const head = Buffer.alloc(metaBytes);
-  try {
-    readSync(file, head);
-    return parseDeclaredBytes(head) || fstatSync(file).size;
-  } finally {
-    closeSync(file);
-  }
+  readSync(file.fd, head);
+  return parseDeclaredBytes(head) || fstatSync(file.fd).size;
 }
 
 /**
@@ -236,15 +217,11 @@ function* readLeaves(
 
 /** Replaces bytes in the database of a stopped etcd, and syncs it once. */
 export function overwriteDatabase(database: string, changes: Iterable<PlacedBytes>): void {
-  const file = openSync(database, 'r+');
-  try {
-    for (const { at, bytes } of changes)
-      if (writeSync(file, bytes, 0, bytes.length, at) < bytes.length)
-        throw new Error(`the disk took only a part of a write to ${database}`);
-    fsyncSync(file);
-  } finally {
-    closeSync(file);
-  }
+  using file = openDescriptor(database, 'r+');
+  for (const { at, bytes } of changes)
+    if (writeSync(file.fd, bytes, 0, bytes.length, at) < bytes.length)
+      throw new Error(`the disk took only a part of a write to ${database}`);
+  fsyncSync(file.fd);
 }
 
 /** Appends the SHA-256 of a database to it, which makes it a file of `etcdctl snapshot save`. */

@@ -91,17 +91,13 @@ export async function writeLog(
   let next = await batches.next();
   for (let sequence = 0; !next.done; sequence++) {
     const { begin, add } = createLogWriter(padded);
-    const file = await open(join(folder, logName(sequence, 0)), 'w', 0o600);
-    try {
-      // Unlike `write`, `writeFile` throws if the disk takes only a part.
-      await file.writeFile(begin);
-      for (let bytes = begin.length; !next.done && bytes < fileBytes; next = await batches.next()) {
-        const content = Buffer.concat(next.value.map(add));
-        await file.writeFile(content);
-        bytes += content.length;
-      }
-    } finally {
-      await file.close();
+    await using file = await open(join(folder, logName(sequence, 0)), 'w', 0o600);
+    // Unlike `write`, `writeFile` throws if the disk takes only a part.
+    await file.writeFile(begin);
+    for (let bytes = begin.length; !next.done && bytes < fileBytes; next = await batches.next()) {
+      const content = Buffer.concat(next.value.map(add));
+      await file.writeFile(content);
+      bytes += content.length;
     }
   }
 }

@@ -95,17 +95,13 @@ async function replaceLog(folder: string, cluster: NewCluster): Promise<void> {
   const temporary = join(folder, 'new-cluster.tmp');
   try {
     const { begin, add } = createLogWriter(compareVersions(cluster.version, '3.0.0') >= 0);
-    const file = await open(temporary, 'w', 0o600);
-    try {
-      // Unlike `write`, `writeFile` throws if the disk takes only a part.
-      await file.writeFile(begin);
-      const kept = readEntriesAfter(snapshot, folder, names, log.from);
-      for await (const batch of buildNewRecords(log, { snapshot, raised, omitted }, kept, cluster))
-        await file.writeFile(Buffer.concat(batch.map(add)));
-      await file.sync();
-    } finally {
-      await file.close();
-    }
+    await using file = await open(temporary, 'w', 0o600);
+    // Unlike `write`, `writeFile` throws if the disk takes only a part.
+    await file.writeFile(begin);
+    const kept = readEntriesAfter(snapshot, folder, names, log.from);
+    for await (const batch of buildNewRecords(log, { snapshot, raised, omitted }, kept, cluster))
+      await file.writeFile(Buffer.concat(batch.map(add)));
+    await file.sync();
     await rename(temporary, join(folder, logName(newest.sequence + 1, raised.index)));
     sync(folder);
   } catch (error) {
@@ -238,11 +234,7 @@ function listSnapshotsOfCluster(clusterId: string, file: Buffer): readonly numbe
 
 /** Returns the part of a log file that has the metadata, and in a new log the only snapshot. */
 async function readBeginning(path: string): Promise<Buffer> {
-  const file = await open(path);
-  try {
-    const { buffer, bytesRead } = await file.read({ buffer: Buffer.alloc(1024 ** 2) });
-    return buffer.subarray(0, bytesRead);
-  } finally {
-    await file.close();
-  }
+  await using file = await open(path);
+  const { buffer, bytesRead } = await file.read({ buffer: Buffer.alloc(1024 ** 2) });
+  return buffer.subarray(0, bytesRead);
 }

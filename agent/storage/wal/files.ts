@@ -18,8 +18,8 @@ export function getLogFilesOnDisk(dataDir: string): LogFiles {
   return {
     list: () => listLogFiles(folder),
     async use(name, read) {
-      const file = await open(join(folder, name));
-      return read(file).finally(() => file.close());
+      await using file = await open(join(folder, name));
+      return await read(file);
     },
   };
 }

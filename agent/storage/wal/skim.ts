@@ -22,15 +22,11 @@ export async function* skimFile(file: FileHandle, begin = 0): AsyncGenerator<Ski
 export async function readCommitPositions(path: string, after: CommitPosition): Promise<readonly CommitPosition[]> {
   const positions: CommitPosition[] = [];
   let { commit, bytes } = after;
-  const file = await open(path);
-  try {
-    for await (const skimmed of skimFile(file, bytes)) {
-      bytes += skimmed.bytes;
-      if (skimmed.lastHardState !== null) commit = parseHardState(skimmed.lastHardState).commit;
-      positions.push({ commit, bytes });
-    }
-    return positions;
-  } finally {
-    await file.close();
+  await using file = await open(path);
+  for await (const skimmed of skimFile(file, bytes)) {
+    bytes += skimmed.bytes;
+    if (skimmed.lastHardState !== null) commit = parseHardState(skimmed.lastHardState).commit;
+    positions.push({ commit, bytes });
   }
+  return positions;
 }

@@ -1,8 +1,8 @@
 /** Reads the end of the write-ahead log in a data directory. etcd may be stopped. */
-import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
+import { fstatSync, readSync } from 'node:fs';
 import { join } from 'node:path';
 import { largestRequestBytes } from '#model/process/flags.ts';
-import { listFolder, listFolderInThread } from '../../host/files.ts';
+import { listFolder, listFolderInThread, openDescriptor } from '../../host/files.ts';
 import {
   type EntryPlace,
   findLastRecords,
@@ -80,20 +80,16 @@ const chunkBytes = 4 * 1024 * 1024;
  */
 export function readWritten(path: string): Buffer {
   const zeros = Buffer.alloc(chunkBytes);
-  const file = openSync(path, 'r');
-  try {
-    // Only the part that is read takes memory. Joined chunks would take it twice.
-    const content = Buffer.allocUnsafe(fstatSync(file).size);
-    for (let readBytes = 0, zeroBytes = 0; ;) {
-      const chunk = content.subarray(readBytes, readBytes + chunkBytes);
-      const bytes = chunk.length === 0 ? 0 : readSync(file, chunk);
-      readBytes += bytes;
-      zeroBytes = zeros.equals(chunk) ? zeroBytes + bytes : 0;
-      // Fewer zeros can be the value of a key.
-      if (bytes === 0 || zeroBytes > largestRequestBytes) return content.subarray(0, readBytes);
-    }
-  } finally {
-    closeSync(file);
+  using file = openDescriptor(path);
+  // Only the part that is read takes memory. Joined chunks would take it twice.
+  const content = Buffer.allocUnsafe(fstatSync(file.fd).size);
+  for (let readBytes = 0, zeroBytes = 0; ;) {
+    const chunk = content.subarray(readBytes, readBytes + chunkBytes);
+    const bytes = chunk.length === 0 ? 0 : readSync(file.fd, chunk);
+    readBytes += bytes;
+    zeroBytes = zeros.equals(chunk) ? zeroBytes + bytes : 0;
+    // Fewer zeros can be the value of a key.
+    if (bytes === 0 || zeroBytes > largestRequestBytes) return content.subarray(0, readBytes);
   }
 }
 

@@ -2,7 +2,7 @@
  * Creates the bundles for deployments: one file for the agent, and one folder for all tasks. The local cluster uses the
  * same ones. Existing bundles in a folder are reused, so a folder belongs to one version of the sources.
  */
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempDisposableSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { type BuildOptions, buildSync } from 'esbuild';
@@ -43,25 +43,21 @@ export function bundleAgent(folder: string): void {
   if (existsSync(outdir)) return;
   // Names stay as they are: `keepNames` would set the name of each closure whenever the agent creates one.
   const options = { ...common, banner: {}, minify: false, keepNames: false, target: 'node22' };
-  const chunks = mkdtempSync(join(tmpdir(), 'agent-chunks-'));
-  try {
-    buildSync({ ...options, entryPoints: ['agent/main.ts'], outdir: chunks, splitting: true });
-    for (const file of readdirSync(chunks).map((name) => join(chunks, name)))
-      writeFileSync(file, withLiteralKeys(readFileSync(file, 'utf8')));
-    buildSync({
-      ...options,
-      absWorkingDir: chunks,
-      entryPoints: ['main.mjs'],
-      outfile: resolve(outdir, 'etcd-agent.cjs'),
-      format: 'cjs',
-      // `import()` of Node's own modules would start that loader too.
-      supported: { 'dynamic-import': false },
-      minifySyntax: true,
-      minifyWhitespace: true,
-    });
-  } finally {
-    rmSync(chunks, { recursive: true, force: true });
-  }
+  using chunks = mkdtempDisposableSync(join(tmpdir(), 'agent-chunks-'));
+  buildSync({ ...options, entryPoints: ['agent/main.ts'], outdir: chunks.path, splitting: true });
+  for (const file of readdirSync(chunks.path).map((name) => join(chunks.path, name)))
+    writeFileSync(file, withLiteralKeys(readFileSync(file, 'utf8')));
+  buildSync({
+    ...options,
+    absWorkingDir: chunks.path,
+    entryPoints: ['main.mjs'],
+    outfile: resolve(outdir, 'etcd-agent.cjs'),
+    format: 'cjs',
+    // `import()` of Node's own modules would start that loader too.
+    supported: { 'dynamic-import': false },
+    minifySyntax: true,
+    minifyWhitespace: true,
+  });
 }
 
 /**

@@ -2,22 +2,19 @@
 import { execFileSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import {
-  closeSync,
   fchmodSync,
   fchownSync,
   fsyncSync,
   ftruncateSync,
   lstatSync,
-  openSync,
   readlinkSync,
   realpathSync,
   renameSync,
-  rmSync,
   statSync,
   writeFileSync,
 } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { sync } from '../../../agent/host/files.ts';
+import { openDescriptor, sync, temporaryAt } from '../../../agent/host/files.ts';
 
 /** Keeps who can read and write the file. A symbolic link stays, and its target is replaced. */
 export function replaceFile(path: string, content: string): void {
@@ -33,7 +30,6 @@ export function checkReplaceable(path: string): void {
 }
 
 function withSuccessor(path: string, content: string, use: (fresh: string, target: string) => void): void {
-  let fresh: string | undefined;
   try {
     const before = statSync(path, { throwIfNoEntry: false });
     if (before?.isFile() === false) throw new Error('it is not a regular file');
@@ -41,25 +37,19 @@ function withSuccessor(path: string, content: string, use: (fresh: string, targe
     // The name is unique, because the renewals of several clients may write the same ca.crt at once.
     const name = join(dirname(target), `.${basename(target)}.${randomUUID()}`);
     // A user who opens the file before its mode is set could read a private key later.
-    const file = openSync(name, 'wx', before === undefined ? 0o666 : 0o600);
-    fresh = name;
-    try {
-      if (before !== undefined) {
-        fchownSync(file, before.uid, before.gid);
-        if (favoursGroup(before.mode)) copyAcl(target, name, file);
-        fchmodSync(file, before.mode);
-      }
-      writeFileSync(file, content);
-      fsyncSync(file);
-    } finally {
-      closeSync(file);
+    using file = openDescriptor(name, 'wx', before === undefined ? 0o666 : 0o600);
+    using fresh = temporaryAt(name);
+    if (before !== undefined) {
+      fchownSync(file.fd, before.uid, before.gid);
+      if (favoursGroup(before.mode)) copyAcl(target, name, file.fd);
+      fchmodSync(file.fd, before.mode);
     }
-    use(fresh, target);
+    writeFileSync(file.fd, content);
+    fsyncSync(file.fd);
+    use(fresh.path, target);
   } catch (error) {
     const help = 'run the command as the owner of the file, with write access to its folder';
     throw new Error(`${path} cannot be replaced (${(error as Error).message}); ${help}`);
-  } finally {
-    if (fresh !== undefined) rmSync(fresh, { force: true });
   }
 }
 

@@ -1,5 +1,5 @@
 /** Synthesizes the construct with parameters for the assets' bucket, the VPC and the subnets. */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempDisposableSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import {
@@ -38,24 +38,20 @@ export function synthesizeExport(plan: ExportPlan): Synthesized {
   for (const name of variablesOfCdk) delete process.env[name];
   const bundles = String(plan.context[bundlesContext] ?? defaultBundlesFolder());
   if (!isPackaged) buildBundles(bundles);
-  const outdir = mkdtempSync(join(tmpdir(), 'etcd-appliance-export-'));
-  try {
-    const synthesizer = new ExportSynthesizer(plan.settings.cluster);
-    const context = { ...plan.context, [bundlesContext]: bundles };
-    // The types of the CDK do not hold with `exactOptionalPropertyTypes`.
-    const defaultStackSynthesizer = synthesizer as IReusableStackSynthesizer;
-    const app = new App({ analyticsReporting: false, context, outdir, defaultStackSynthesizer });
-    const cluster = createCluster(app, plan);
-    const artifact = app.synth().getStackArtifact(cluster.stack.artifactId);
-    const entries = [...cluster.node.metadata, ...artifact.messages.map(({ entry }) => entry)];
-    const texts = (wanted: string) => entries.flatMap(({ type, data }) => (type === wanted ? String(data) : []));
-    const errors = texts('aws:cdk:error');
-    if (errors.length > 0) throw new Error(`the synthesis failed: ${errors.join('; ')}`);
-    const template = indentWithinLimit(readFileSync(artifact.templateFullPath, 'utf8'));
-    return { template, assets: synthesizer.assets, warnings: texts('aws:cdk:warning') };
-  } finally {
-    rmSync(outdir, { recursive: true, force: true });
-  }
+  using outdir = mkdtempDisposableSync(join(tmpdir(), 'etcd-appliance-export-'));
+  const synthesizer = new ExportSynthesizer(plan.settings.cluster);
+  const context = { ...plan.context, [bundlesContext]: bundles };
+  // The types of the CDK do not hold with `exactOptionalPropertyTypes`.
+  const defaultStackSynthesizer = synthesizer as IReusableStackSynthesizer;
+  const app = new App({ analyticsReporting: false, context, outdir: outdir.path, defaultStackSynthesizer });
+  const cluster = createCluster(app, plan);
+  const artifact = app.synth().getStackArtifact(cluster.stack.artifactId);
+  const entries = [...cluster.node.metadata, ...artifact.messages.map(({ entry }) => entry)];
+  const texts = (wanted: string) => entries.flatMap(({ type, data }) => (type === wanted ? String(data) : []));
+  const errors = texts('aws:cdk:error');
+  if (errors.length > 0) throw new Error(`the synthesis failed: ${errors.join('; ')}`);
+  const template = indentWithinLimit(readFileSync(artifact.templateFullPath, 'utf8'));
+  return { template, assets: synthesizer.assets, warnings: texts('aws:cdk:warning') };
 }
 
 /** Indents a template as far as CloudFormation's limit allows, so that a change of it can be reviewed. */

@@ -1,9 +1,10 @@
 /** Writes the file that an option names. */
 import { randomUUID } from 'node:crypto';
-import { accessSync, constants, createWriteStream, lstatSync, openSync, renameSync, rmSync, statSync } from 'node:fs';
+import { accessSync, constants, createWriteStream, lstatSync, openSync, renameSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { temporaryAt } from '../../../agent/host/files.ts';
 import { requireSpace } from './freeSpace.ts';
 import { refusal } from './options.ts';
 import { withTransfer } from './transfer.ts';
@@ -40,10 +41,7 @@ export async function save(content: Readable, file: string, bytes = 0): Promise<
   // The name is unique, because the option has not named any other file.
   const part = `${file}.${randomUUID().slice(0, 8)}.part`;
   const stream = createWriteStream(part, { fd: openSync(part, 'wx', 0o600) });
-  try {
-    await withTransfer({ verb: 'Downloading', bytes, done: () => stream.bytesWritten }, pipeline(content, stream));
-    renameSync(part, file);
-  } finally {
-    rmSync(part, { force: true });
-  }
+  using _removed = temporaryAt(part);
+  await withTransfer({ verb: 'Downloading', bytes, done: () => stream.bytesWritten }, pipeline(content, stream));
+  renameSync(part, file);
 }

@@ -42,7 +42,7 @@ export interface LocalAwsOptions {
   readonly links?: boolean;
 }
 
-export interface LocalAws {
+export interface LocalAws extends AsyncDisposable {
   /** `http://127.A.B.1:4566`, for all regions. */
   readonly endpoint: string;
   /** The operator's credentials. */
@@ -157,6 +157,9 @@ function localAwsOf(regions: Regions, closeFolder: () => void): LocalAws {
     close() {
       closing ??= regions.close().finally(closeFolder);
       return closing;
+    },
+    [Symbol.asyncDispose]() {
+      return this.close();
     },
   };
 }

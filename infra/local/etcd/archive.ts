@@ -8,10 +8,9 @@ import {
   createReadStream,
   existsSync,
   mkdirSync,
-  mkdtempSync,
+  mkdtempDisposableSync,
   readFileSync,
   renameSync,
-  rmSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -57,18 +56,14 @@ async function programsOf(version: string, options: ResolveOptions): Promise<Pro
 }
 
 async function pack(programs: Programs, name: string, path: string): Promise<void> {
-  const work = mkdtempSync(join(tmpdir(), 'etcd-archive-'));
-  try {
-    mkdirSync(join(work, name));
-    for (const [program, file] of Object.entries(programs)) copyFileSync(file, join(work, name, program));
-    // The archive is local and short-lived: speed matters more than size.
-    await runProgram('tar', ['-czf', `${path}.part`, '-C', work, name], { env: { ...process.env, GZIP: '-1' } });
-    const hash = createHash('sha256');
-    await pipeline(createReadStream(`${path}.part`), hash);
-    renameSync(`${path}.part`, path);
-    writeFileSync(`${path}.sha256.part`, `${hash.digest('hex')}\n`);
-    renameSync(`${path}.sha256.part`, `${path}.sha256`);
-  } finally {
-    rmSync(work, { recursive: true, force: true });
-  }
+  using work = mkdtempDisposableSync(join(tmpdir(), 'etcd-archive-'));
+  mkdirSync(join(work.path, name));
+  for (const [program, file] of Object.entries(programs)) copyFileSync(file, join(work.path, name, program));
+  // The archive is local and short-lived: speed matters more than size.
+  await runProgram('tar', ['-czf', `${path}.part`, '-C', work.path, name], { env: { ...process.env, GZIP: '-1' } });
+  const hash = createHash('sha256');
+  await pipeline(createReadStream(`${path}.part`), hash);
+  renameSync(`${path}.part`, path);
+  writeFileSync(`${path}.sha256.part`, `${hash.digest('hex')}\n`);
+  renameSync(`${path}.sha256.part`, `${path}.sha256`);
 }

@@ -2,10 +2,11 @@
  * Builds etcd from its Go modules, for machines that cannot download releases. recipes/ pins go.mod and go.sum per
  * version.
  */
-import { chmodSync, cpSync, existsSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
+import { chmodSync, cpSync, existsSync, mkdtempDisposableSync, readdirSync, renameSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { compareVersions, type Minor, parseMinor, parseVersion } from '#model/versions/versions.ts';
+import { temporaryAt } from '../../../agent/host/files.ts';
 import { isEtcd, type Program } from './cache.ts';
 import { overlayFor } from './overlay.ts';
 import { runProgram } from './program.ts';
@@ -88,36 +89,30 @@ export async function buildEtcd(
     });
   await requireGo(go, env, () => report(`downloading ${go}`, null));
 
-  const work = mkdtempSync(join(tmpdir(), 'etcd-build-'));
-  try {
-    cpSync(stubs, join(work, 'stubs'), { recursive: true });
-    const cwd = join(work, 'recipes', recipe);
-    cpSync(join(recipes, recipe), cwd, { recursive: true });
-    report('downloading modules', null);
-    const overlay = await overlayFor(version, work, cwd, env);
-    const packages = (await runProgram('go', ['list', ...overlay, '-deps', module], { cwd, env }))
-      .trim()
-      .split('\n').length;
-    let built = 0;
-    const fresh = `${target}.${process.pid}.part`;
-    await runProgram(
-      'go',
-      ['build', '-v', '-trimpath', '-buildvcs=false', '-ldflags=-s -w', ...overlay, '-o', fresh, module],
-      {
-        cwd,
-        env,
-        onLine: () => report(`building, package ${++built} of at most ${packages}`, Math.min(built / packages, 0.99)),
-      },
-    );
-    if (!(await isEtcd(fresh, version, program)))
-      throw new Error(`the built binary does not report ${program} ${version}`);
-    chmodSync(fresh, 0o755);
-    renameSync(fresh, target);
-  } finally {
-    // Go makes parts of its module cache read-only.
-    rmSync(work, { recursive: true, force: true });
-    rmSync(`${target}.${process.pid}.part`, { force: true });
-  }
+  using work = mkdtempDisposableSync(join(tmpdir(), 'etcd-build-'));
+  cpSync(stubs, join(work.path, 'stubs'), { recursive: true });
+  const cwd = join(work.path, 'recipes', recipe);
+  cpSync(join(recipes, recipe), cwd, { recursive: true });
+  report('downloading modules', null);
+  const overlay = await overlayFor(version, work.path, cwd, env);
+  const packages = (await runProgram('go', ['list', ...overlay, '-deps', module], { cwd, env }))
+    .trim()
+    .split('\n').length;
+  let built = 0;
+  using fresh = temporaryAt(`${target}.${process.pid}.part`);
+  await runProgram(
+    'go',
+    ['build', '-v', '-trimpath', '-buildvcs=false', '-ldflags=-s -w', ...overlay, '-o', fresh.path, module],
+    {
+      cwd,
+      env,
+      onLine: () => report(`building, package ${++built} of at most ${packages}`, Math.min(built / packages, 0.99)),
+    },
+  );
+  if (!(await isEtcd(fresh.path, version, program)))
+    throw new Error(`the built binary does not report ${program} ${version}`);
+  chmodSync(fresh.path, 0o755);
+  renameSync(fresh.path, target);
 }
 
 async function requireGo(go: string, env: NodeJS.ProcessEnv, fetching: () => void): Promise<void> {

@@ -33,13 +33,9 @@ export async function isEtcd(file: string, version: string, program: Program = '
 
 /** Runs the work while this process holds the named lock. It is one of SQLite's, which ends with the process. */
 export async function locked<T>(name: string, work: () => Promise<T>): Promise<T> {
-  const database = new DatabaseSync(join(cacheFolder(), `.${name}.lock`));
-  try {
-    while (!tryLock(database)) await sleep(200);
-    return await work();
-  } finally {
-    database.close();
-  }
+  using database = new DatabaseSync(join(cacheFolder(), `.${name}.lock`));
+  while (!tryLock(database)) await sleep(200);
+  return await work();
 }
 
 const sqliteBusy = 5;

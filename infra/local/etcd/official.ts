@@ -1,5 +1,5 @@
 /** Downloads a program of an official release, by the rule of the agents. */
-import { existsSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempDisposableSync, renameSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import type { MissingRelease } from '#model/versions/missingReleases.ts';
@@ -21,14 +21,10 @@ export function fetchOfficial(
 ): Promise<MissingRelease | null> {
   return useOfficialArchive(version, ownArch, { stalledMs }, async (archive) => {
     if (process.platform !== 'linux') throw new Error('official releases are only used on Linux');
-    const work = mkdtempSync(join(dirname(target), '.download-'));
-    try {
-      await unpackRelease(Readable.from(showProgress(archive, `${program} ${version}`, show)), work, archive.sha256);
-      if (!existsSync(join(work, program))) throw new Error(`the archive contains no ${program}`);
-      renameSync(join(work, program), target);
-    } finally {
-      rmSync(work, { recursive: true, force: true });
-    }
+    using work = mkdtempDisposableSync(join(dirname(target), '.download-'));
+    await unpackRelease(Readable.from(showProgress(archive, `${program} ${version}`, show)), work.path, archive.sha256);
+    if (!existsSync(join(work.path, program))) throw new Error(`the archive contains no ${program}`);
+    renameSync(join(work.path, program), target);
   });
 }
 

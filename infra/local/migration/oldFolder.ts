@@ -7,7 +7,7 @@ import { existsSync, globSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path';
 import type { DatabaseSync } from 'node:sqlite';
 import { isTooOld } from '#model/record/agentRelease.ts';
-import { removeDurably, writeDurably } from '../../../agent/host/files.ts';
+import { removeDurably, temporaryAt, writeDurably } from '../../../agent/host/files.ts';
 import { layoutBelow } from '../../../agent/host/layout.ts';
 import { markersOnRoot } from '../../../agent/host/markers.ts';
 import type { GroupMember } from '../aws/autoscaling/group.ts';
@@ -39,16 +39,12 @@ export async function convertOldFolder(
   const isOfZeroOne = readFileSync(markerIn(folder), 'utf8') === '';
   print('The folder is from an earlier release. Converting it');
   // Old agents do not work with today's stack, so the instances start afterwards.
-  const localAws = await openLocalAws({ folder, resume: false });
-  try {
-    for (const { context } of localAws.regions()) prepareUpdate(context.database);
-    if (isOfZeroOne) await convertItems(localAws);
-    await deploy(localAws);
-    for (const region of localAws.regions()) replaceAgents(region, isOfZeroOne);
-    removeDurably(markerIn(folder));
-  } finally {
-    await localAws.close();
-  }
+  await using localAws = await openLocalAws({ folder, resume: false });
+  for (const { context } of localAws.regions()) prepareUpdate(context.database);
+  if (isOfZeroOne) await convertItems(localAws);
+  await deploy(localAws);
+  for (const region of localAws.regions()) replaceAgents(region, isOfZeroOne);
+  removeDurably(markerIn(folder));
 }
 
 /** Stops what a killed version 0.1 has left running. Throws `InvalidInput` if that version still uses the folder. */
@@ -67,36 +63,29 @@ async function killInstances(folder: string): Promise<void> {
 async function convertFiles(folder: string): Promise<void> {
   const [old, current, lock] = [join(folder, 'home.sqlite'), join(folder, 'aws.sqlite'), join(folder, 'aws.pid')];
   takeLock(lock, folder);
-  try {
-    const far = globSync('regions/*/region.sqlite', { cwd: folder }).map((file) => join(folder, file));
-    // Version 1.0 fails in a folder of 0.1, and leaves a file without instances. Any other file has the cluster.
-    const hasInstances = () =>
-      existsSync(current) && using(current, (database) => instancesIn(database).all().length > 0);
-    if (existsSync(old) && !hasInstances()) {
-      await stopOldFolder(folder);
-      for (const file of [...far, old]) using(file, convertZeroOne);
-      writeDurably(markerIn(folder), '');
-      renameSync(old, current);
-    } else if (!existsSync(markerIn(folder)) && [current, ...far].filter(existsSync).some(isRefused)) {
-      await killInstances(folder);
-      writeDurably(markerIn(folder), 'after 0.1\n');
-    }
-  } finally {
-    rmSync(lock);
+  using _released = temporaryAt(lock);
+  const far = globSync('regions/*/region.sqlite', { cwd: folder }).map((file) => join(folder, file));
+  // Version 1.0 fails in a folder of 0.1, and leaves a file without instances. Any other file has the cluster.
+  const hasInstances = () =>
+    existsSync(current) && withWholeFile(current, (database) => instancesIn(database).all().length > 0);
+  if (existsSync(old) && !hasInstances()) {
+    await stopOldFolder(folder);
+    for (const file of [...far, old]) withWholeFile(file, convertZeroOne);
+    writeDurably(markerIn(folder), '');
+    renameSync(old, current);
+  } else if (!existsSync(markerIn(folder)) && [current, ...far].filter(existsSync).some(isRefused)) {
+    await killInstances(folder);
+    writeDurably(markerIn(folder), 'after 0.1\n');
   }
 }
 
 /** Judges a region's file as tasks/deploy/olderRelease.ts judges its stack and its agents. */
 function isRefused(file: string): boolean {
-  const database = openDatabase(file);
-  try {
-    const preflights = listOlderPreflights(database);
-    if (preflights.length === 0) return false;
-    if (preflights.some(({ properties }) => properties.RestoresCapacity === undefined)) return true;
-    return membersIn(database).some(({ instanceId }) => hasOldAgent(join(dirname(file), 'instances', instanceId)));
-  } finally {
-    database.close();
-  }
+  using database = openDatabase(file);
+  const preflights = listOlderPreflights(database);
+  if (preflights.length === 0) return false;
+  if (preflights.some(({ properties }) => properties.RestoresCapacity === undefined)) return true;
+  return membersIn(database).some(({ instanceId }) => hasOldAgent(join(dirname(file), 'instances', instanceId)));
 }
 
 function hasOldAgent(root: string): boolean {
@@ -107,16 +96,12 @@ function hasOldAgent(root: string): boolean {
 }
 
 /** Leaves the whole database in its one file, without a write-ahead log beside it. */
-function using<Result>(file: string, work: (database: DatabaseSync) => Result): Result {
-  const database = openDatabase(file);
-  try {
-    const result = work(database);
-    // Fails if another process has the file open.
-    database.exec('PRAGMA journal_mode = DELETE');
-    return result;
-  } finally {
-    database.close();
-  }
+function withWholeFile<Result>(file: string, work: (database: DatabaseSync) => Result): Result {
+  using database = openDatabase(file);
+  const result = work(database);
+  // Fails if another process has the file open.
+  database.exec('PRAGMA journal_mode = DELETE');
+  return result;
 }
 
 const instancesIn = (database: DatabaseSync) => documents<Instance>(database, 'ec2_instances');

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import {
   existsSync,
   mkdirSync,
-  mkdtempSync,
+  mkdtempDisposableSync,
   readdirSync,
   readFileSync,
   renameSync,
@@ -44,8 +44,8 @@ export async function synthesizedAssembly(settings: Readonly<Record<string, unkn
   }
   mkdirSync(join(folder, '..'), { recursive: true });
   // A random name from `node:crypto` would use the seed of a simulation, whose course would then depend on this cache.
-  const temporary = mkdtempSync(`${folder}.`);
-  const fresh = join(temporary, 'assembly');
+  using temporary = mkdtempDisposableSync(`${folder}.`);
+  const fresh = join(temporary.path, 'assembly');
   try {
     mkdirSync(fresh);
     mkdirSync(join(bundles, '..'), { recursive: true });
@@ -55,8 +55,6 @@ export async function synthesizedAssembly(settings: Readonly<Record<string, unkn
   } catch (error) {
     // Two concurrent starts synthesize the same assembly: the second one uses the result of the first.
     if (!existsSync(join(folder, 'manifest.json'))) throw error;
-  } finally {
-    rmSync(temporary, { recursive: true, force: true });
   }
   return folder;
 }

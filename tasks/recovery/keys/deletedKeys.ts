@@ -1,6 +1,5 @@
 /** Reads the keys that were deleted in a period or a revision, each with its last value, for RestoreKeys. */
 
-import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ArchiveRecord } from '#model/formats/archive.ts';
@@ -12,6 +11,7 @@ import { getDatabasePath } from '#storage/bbolt/database.ts';
 import { unpackMember } from '#storage/dataArchive.ts';
 import type { KeyRange, StoredKey } from '../../../agent/clients/etcd/etcdKeys.ts';
 import { fallBackTo } from '../../../agent/host/errors.ts';
+import { temporaryAt } from '../../../agent/host/files.ts';
 import { listKeys, listObjects, openObject } from '../../aws/objects.ts';
 import { readArchive } from '../../aws/record.ts';
 import { findLastSoundTime } from '../choosing/missingState.ts';
@@ -105,13 +105,9 @@ function openBucket(folder: string): Bucket {
     list: listObjects,
     open: (key) => openObject(key),
     async withDatabase({ key, sha256 }, read) {
-      const dataDir = join(folder, 'data');
-      try {
-        await unpackMember(await openObject(key), dataDir, sha256);
-        return await read(getDatabasePath(dataDir));
-      } finally {
-        await rm(dataDir, { recursive: true, force: true });
-      }
+      await using dataDir = temporaryAt(join(folder, 'data'));
+      await unpackMember(await openObject(key), dataDir.path, sha256);
+      return await read(getDatabasePath(dataDir.path));
     },
   };
 }

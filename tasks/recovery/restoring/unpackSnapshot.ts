@@ -32,16 +32,8 @@ export function withUnpacked(
 
 /** Closes all streams once `use` has ended, also those that it has not read to their end. */
 async function withStreams<Result>(openStream: OpenStream, use: (open: OpenFile) => Promise<Result>): Promise<Result> {
-  const streams: Readable[] = [];
-  try {
-    return await use(async (range) => {
-      const stream = await openStream(range);
-      streams.push(stream);
-      return stream;
-    });
-  } finally {
-    for (const stream of streams) stream.destroy();
-  }
+  using streams = new DisposableStack();
+  return await use(async (range) => streams.adopt(await openStream(range), (stream) => stream.destroy()));
 }
 
 /** Chooses by content: the snapshots of RKE and k3s have no extension, and RKE adds a state file. */

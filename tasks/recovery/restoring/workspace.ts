@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { mebibyte } from '#model/data/volumeSpace.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { describeError } from '../../../agent/host/errors.ts';
-import { freeBytes } from '../../../agent/host/files.ts';
+import { freeBytes, temporaryAt } from '../../../agent/host/files.ts';
 import { createReleases, type Tool } from '../../../agent/host/releases.ts';
 import { environment, recoveryLimits } from '../../aws/environment.ts';
 import { openObject, putObject } from '../../aws/objects.ts';
@@ -57,17 +57,15 @@ export async function withWorkspace<Result>(use: (workspace: Workspace) => Promi
     if (path === null) throw new Fault('ReleaseUnavailable', `the archive of etcd ${version} does not contain ${name}`);
     return path;
   }
-  const folder = await mkdtemp(join(tmpdir(), folderPrefix));
+  await using folder = temporaryAt(await mkdtemp(join(tmpdir(), folderPrefix)));
   const storageBytes = (recoveryLimits()?.recoveryStorageMiB ?? Number.POSITIVE_INFINITY) * mebibyte;
-  const free = () => Math.min(freeBytes(folder) ?? storageBytes, storageBytes);
+  const free = () => Math.min(freeBytes(folder.path) ?? storageBytes, storageBytes);
   try {
-    return await use({ folder, install: releases.install, tool, freeBytes: free });
+    return await use({ folder: folder.path, install: releases.install, tool, freeBytes: free });
   } catch (error) {
     const message = describeError(error);
     if (!/no space left on device/i.test(message)) throw error;
     throw new FunctionTooSmall(`the storage of the function is full: ${storageRemedy} (${message.slice(-300)})`);
-  } finally {
-    await rm(folder, { recursive: true, force: true });
   }
 }
 

@@ -40,6 +40,14 @@ test.each<[string, () => unknown]>([
   expect(log).not.toHaveBeenCalled();
 });
 
+test('a clean-up that fails after its block has failed reports its own reason', async () => {
+  async function failTwice(): Promise<void> {
+    await using _folder = { [Symbol.asyncDispose]: () => Promise.reject(new Error('EIO')) };
+    throw new Error('first');
+  }
+  expect(await failTwice().catch(describeError)).toBe('EIO');
+});
+
 test('errors that repeat each second for an hour are logged a few times each, whatever their messages', () => {
   const now = jest.spyOn(performance, 'now');
   onTestFinished(() => now.mockRestore());

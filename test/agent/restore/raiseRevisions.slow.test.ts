@@ -43,51 +43,39 @@ test.each(started(latestPatch('3.5'), ...(isAll ? others : [])))('etcd %s', asyn
   const fresh = { ...member, clusterToken: 'new' };
   await expect(raiseRevisions(etcdutl, fresh, { to, least: least + 1 })).rejects.toThrow('the database ends at');
   await raiseRevisions(etcdutl, fresh, { to, least });
-  const restored = await startEtcd(version, address, folder);
-  try {
-    await eventually('a read', async () => (await read(address, version, 'kept')) === 'yes', 60_000);
-    const revision = await createEtcdClient({ address, version, timeoutMs: 5_000 }).revision();
-    expect(revision).toBeGreaterThanOrEqual(to);
-    expect(revision).toBeLessThan(to + 100);
-  } finally {
-    await restored.stop();
-  }
+  await using _restored = await startEtcd(version, address, folder);
+  await eventually('a read', async () => (await read(address, version, 'kept')) === 'yes', 60_000);
+  const revision = await createEtcdClient({ address, version, timeoutMs: 5_000 }).revision();
+  expect(revision).toBeGreaterThanOrEqual(to);
+  expect(revision).toBeLessThan(to + 100);
 });
 
 testInAll.each(['3.0.17', '3.1.20'])('etcd %s writes until it is past them', async (version) => {
   const address = ownAddress(1);
-  const server = await startEtcd(version, address, newFolder());
-  try {
-    await eventually('a write', () => write(address, version, 'kept', 'yes').then(() => true), 60_000);
-    await passRevisions(address, { version }, 500);
-    const client = createEtcdClient({ address, version, timeoutMs: 5_000 });
-    expect(await client.revision()).toBeGreaterThanOrEqual(500);
-    expect(await read(address, version, 'kept')).toBe('yes');
-    const old = { key: Buffer.from('kept').toString('base64'), revision: 400 };
-    const answer = await callEtcd({ address, version, path: '/kv/range', body: old, timeoutMs: 5_000 });
-    expect(answer.body).toContain('compacted');
-  } finally {
-    await server.stop();
-  }
+  await using _server = await startEtcd(version, address, newFolder());
+  await eventually('a write', () => write(address, version, 'kept', 'yes').then(() => true), 60_000);
+  await passRevisions(address, { version }, 500);
+  const client = createEtcdClient({ address, version, timeoutMs: 5_000 });
+  expect(await client.revision()).toBeGreaterThanOrEqual(500);
+  expect(await read(address, version, 'kept')).toBe('yes');
+  const old = { key: Buffer.from('kept').toString('base64'), revision: 400 };
+  const answer = await callEtcd({ address, version, path: '/kv/range', body: old, timeoutMs: 5_000 });
+  expect(answer.body).toContain('compacted');
 });
 
 const withV2 = started('2.3.8', ...(isAll ? ['2.0.5', '3.3.27'] : []));
 test.each(withV2)('etcd %s ends watches of the v2 API', async (version) => {
   const address = ownAddress(1);
-  const server = await startEtcd(version, address, newFolder());
+  await using _server = await startEtcd(version, address, newFolder());
   const ask = async (method: string, path: string) => {
     const answer = await exchange({ method, url: `http://${address}:2379/v2/keys/${path}`, timeoutMs: 5_000 });
     return { ...answer, index: Number(answer.headers['x-etcd-index']) };
   };
-  try {
-    const { index } = await eventually('a write', () => ask('PUT', 'kept?value=yes'), 60_000);
-    await passRevisions(address, { version }, 2_000);
-    const { body, index: newer } = await ask('GET', 'kept');
-    expect(newer).toBeGreaterThanOrEqual(index + 2_000);
-    expect(body).toContain('yes');
-    const watch = await ask('GET', `kept?wait=true&waitIndex=${index + 500}`);
-    expect(JSON.parse(watch.body)).toMatchObject({ errorCode: 401 });
-  } finally {
-    await server.stop();
-  }
+  const { index } = await eventually('a write', () => ask('PUT', 'kept?value=yes'), 60_000);
+  await passRevisions(address, { version }, 2_000);
+  const { body, index: newer } = await ask('GET', 'kept');
+  expect(newer).toBeGreaterThanOrEqual(index + 2_000);
+  expect(body).toContain('yes');
+  const watch = await ask('GET', `kept?wait=true&waitIndex=${index + 500}`);
+  expect(JSON.parse(watch.body)).toMatchObject({ errorCode: 401 });
 });

@@ -45,17 +45,9 @@ test.each(started('2.3.8', newest, ...(isAll ? others : [])))('etcd %s', async (
   await unpackMember(createReadStream(archive), dataDir, await hashFileContent(archive));
   const member = { version, dataDir, peerUrl: peerUrl(server.address) };
   await prepareNewCluster({ ...member, clusterId: 'abcdef01' });
-  const restored = await startEtcd(version, server.address, folder);
-  try {
-    await eventually(
-      'the restored member',
-      () => write(server.address, version, 'new', 'yes').then(() => true),
-      60_000,
-    );
-    for (let n = 0; n < 100; n++) expect(await read(server.address, version, `k${n}`)).toBe(`v${n}`);
-  } finally {
-    await restored.stop();
-  }
+  await using _restored = await startEtcd(version, server.address, folder);
+  await eventually('the restored member', () => write(server.address, version, 'new', 'yes').then(() => true), 60_000);
+  for (let n = 0; n < 100; n++) expect(await read(server.address, version, `k${n}`)).toBe(`v${n}`);
 });
 
 test('an archive of a stopped member contains the database that its leader sent last', async () => {

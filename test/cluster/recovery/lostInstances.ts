@@ -71,41 +71,37 @@ function writtenBy(cluster: TestCluster, instanceId: string, keys: readonly stri
 
 /** @param when a key of `during`, or `two of three` */
 export async function expectRecoveryAfterLoss(etcd: string, when: string): Promise<void> {
-  const cluster = await createdCluster({ members: 3, etcd });
-  try {
-    const before = await settled(cluster, 3);
-    const traffic = startTraffic({ cluster, etcd, addresses: () => before.map(({ address }) => address) });
-    await eventually('writes', async () => traffic.acknowledged.length > 100);
-    await eventually('the first backup', async () => (await itemOf(cluster, 'backup'))?.last);
-    const { address: member = '' } = leaderFirst(before).at(-1) ?? {};
-    await createLeaseAndUser({ address: member, version: etcd });
-    const execution = await during[when]?.(cluster);
-    const count = traffic.acknowledged.length;
-    await eventually('further writes', async () => traffic.acknowledged.length > count + 20);
-    const old = { acknowledged: [...traffic.acknowledged], failed: [] };
-    // This member may be restarting.
-    const revisions = await eventually('the revisions', () => revisionsAt(member, etcd).catch(() => null));
-    await sleep(mayMissMs(when));
-    const all = (await cluster.members()).map(({ instanceId }) => instanceId);
-    const lost = when === 'two of three' ? all.slice(1) : all;
-    await Promise.all(lost.map((instanceId) => cluster.localAws.services.ec2.lose(instanceId)));
-    await traffic.stop();
-    for (const instanceId of lost) await gone(cluster, instanceId, 300_000);
-    if (execution) await stop(cluster, execution);
-    const survivor = all.find((instanceId) => !lost.includes(instanceId));
-    const kept = survivor === undefined ? [] : writtenBy(cluster, survivor, traffic.acknowledged);
-    const { source } = await recovered(cluster);
-    expect(source).toBe(survivor ?? 'archive');
-    const after = await settled(cluster, 3, 300_000);
-    const version = after[0]?.status?.etcd.version ?? etcd;
-    for (const { address } of after) {
-      expect(await lostAt(address, version, old)).toEqual([]);
-      expect(await lostAt(address, version, { acknowledged: kept, failed: [] })).toEqual([]);
-      const restored = await revisionsAt(address, version);
-      expect(old.acknowledged.filter((key) => restored.get(key) !== revisions.get(key))).toEqual([]);
-    }
-    await expectLeaseAndUser({ address: after[0]?.address ?? '', version });
-  } finally {
-    await cluster.close();
+  await using cluster = await createdCluster({ members: 3, etcd });
+  const before = await settled(cluster, 3);
+  const traffic = startTraffic({ cluster, etcd, addresses: () => before.map(({ address }) => address) });
+  await eventually('writes', async () => traffic.acknowledged.length > 100);
+  await eventually('the first backup', async () => (await itemOf(cluster, 'backup'))?.last);
+  const { address: member = '' } = leaderFirst(before).at(-1) ?? {};
+  await createLeaseAndUser({ address: member, version: etcd });
+  const execution = await during[when]?.(cluster);
+  const count = traffic.acknowledged.length;
+  await eventually('further writes', async () => traffic.acknowledged.length > count + 20);
+  const old = { acknowledged: [...traffic.acknowledged], failed: [] };
+  // This member may be restarting.
+  const revisions = await eventually('the revisions', () => revisionsAt(member, etcd).catch(() => null));
+  await sleep(mayMissMs(when));
+  const all = (await cluster.members()).map(({ instanceId }) => instanceId);
+  const lost = when === 'two of three' ? all.slice(1) : all;
+  await Promise.all(lost.map((instanceId) => cluster.localAws.services.ec2.lose(instanceId)));
+  await traffic.stop();
+  for (const instanceId of lost) await gone(cluster, instanceId, 300_000);
+  if (execution) await stop(cluster, execution);
+  const survivor = all.find((instanceId) => !lost.includes(instanceId));
+  const kept = survivor === undefined ? [] : writtenBy(cluster, survivor, traffic.acknowledged);
+  const { source } = await recovered(cluster);
+  expect(source).toBe(survivor ?? 'archive');
+  const after = await settled(cluster, 3, 300_000);
+  const version = after[0]?.status?.etcd.version ?? etcd;
+  for (const { address } of after) {
+    expect(await lostAt(address, version, old)).toEqual([]);
+    expect(await lostAt(address, version, { acknowledged: kept, failed: [] })).toEqual([]);
+    const restored = await revisionsAt(address, version);
+    expect(old.acknowledged.filter((key) => restored.get(key) !== revisions.get(key))).toEqual([]);
   }
+  await expectLeaseAndUser({ address: after[0]?.address ?? '', version });
 }

@@ -23,28 +23,24 @@ test.each([
   ['all members of a region', 3, cutEachMember],
   ['two regions', [2, 1], (cluster: TestCluster) => cutLink(cluster, true)],
 ] as const)('ten minutes between %s', async (_what, members, cut) => {
-  const cluster = await createdCluster({ members, etcd, links: true });
-  try {
-    const identities = () =>
-      eventually('three healthy members', async () => {
-        const healthy = (await cluster.members()).filter(({ status }) => status?.health.verdict === 'healthy');
-        return healthy.length === 3 && healthy.map(({ instanceId, status }) => [instanceId, status?.member?.clusterId]);
-      });
-    const before = await identities();
-    const [{ address = '' } = {}] = await cluster.members();
-    await write(address, etcd, 'color', 'red');
-    await cut(
-      cluster,
-      before.map(([instanceId]) => instanceId ?? ''),
-    );
-    await sleep(cutMs);
-    await cluster.localAws.links.reset();
-    expect(await identities()).toEqual(before);
-    expect(await read(address, etcd, 'color')).toBe('red');
-    const { RecoverClusterArn: stateMachineArn } = cluster.outputs;
-    const pages = paginateListExecutions({ client: cluster.states }, { stateMachineArn });
-    expect(await listed(pages, (page) => page.executions)).toEqual([]);
-  } finally {
-    await cluster.close();
-  }
+  await using cluster = await createdCluster({ members, etcd, links: true });
+  const identities = () =>
+    eventually('three healthy members', async () => {
+      const healthy = (await cluster.members()).filter(({ status }) => status?.health.verdict === 'healthy');
+      return healthy.length === 3 && healthy.map(({ instanceId, status }) => [instanceId, status?.member?.clusterId]);
+    });
+  const before = await identities();
+  const [{ address = '' } = {}] = await cluster.members();
+  await write(address, etcd, 'color', 'red');
+  await cut(
+    cluster,
+    before.map(([instanceId]) => instanceId ?? ''),
+  );
+  await sleep(cutMs);
+  await cluster.localAws.links.reset();
+  expect(await identities()).toEqual(before);
+  expect(await read(address, etcd, 'color')).toBe('red');
+  const { RecoverClusterArn: stateMachineArn } = cluster.outputs;
+  const pages = paginateListExecutions({ client: cluster.states }, { stateMachineArn });
+  expect(await listed(pages, (page) => page.executions)).toEqual([]);
 });

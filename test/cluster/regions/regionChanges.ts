@@ -29,24 +29,20 @@ async function underLoad(cluster: TestCluster, etcd: string, input: unknown) {
 
 /** Moves a member of a new cluster to the second region and back. No write and no voter may be lost. */
 export async function spreadAndGather(etcd: string, members: number, ms: number): Promise<void> {
-  const cluster = await createWithRegions([members, 0], etcd, ms);
-  try {
-    const there = await underLoad(cluster, etcd, spread(members - 1, 1));
-    const missing = await missingForTiming(cluster);
-    expect(there.fewest).toBeGreaterThanOrEqual(members - missing);
-    await expectPlaced(cluster, [members - 1, 1]);
-    const back = await underLoad(cluster, etcd, gatheredAtHome(members));
-    expect(back.fewest).toBeGreaterThanOrEqual(members - missing);
-    await expectPlaced(cluster, [members, 0]);
-    // etcd 2.x cannot transfer the leadership.
-    const canTransfer = !etcd.startsWith('2.');
-    for (const { counts, failedPuts } of [there, back]) {
-      if (canTransfer) expect(failedPuts).toEqual([]);
-      // Includes reads, which etcd rejects during a leader transfer.
-      expect((counts.unknown + counts.failed) / counts.ok).toBeLessThan(canTransfer ? 0.02 : 0.1);
-    }
-  } finally {
-    await cluster.close();
+  await using cluster = await createWithRegions([members, 0], etcd, ms);
+  const there = await underLoad(cluster, etcd, spread(members - 1, 1));
+  const missing = await missingForTiming(cluster);
+  expect(there.fewest).toBeGreaterThanOrEqual(members - missing);
+  await expectPlaced(cluster, [members - 1, 1]);
+  const back = await underLoad(cluster, etcd, gatheredAtHome(members));
+  expect(back.fewest).toBeGreaterThanOrEqual(members - missing);
+  await expectPlaced(cluster, [members, 0]);
+  // etcd 2.x cannot transfer the leadership.
+  const canTransfer = !etcd.startsWith('2.');
+  for (const { counts, failedPuts } of [there, back]) {
+    if (canTransfer) expect(failedPuts).toEqual([]);
+    // Includes reads, which etcd rejects during a leader transfer.
+    expect((counts.unknown + counts.failed) / counts.ok).toBeLessThan(canTransfer ? 0.02 : 0.1);
   }
 }
 

@@ -34,7 +34,7 @@ export interface Ended {
   readonly path: readonly string[];
 }
 
-export interface TestCluster {
+export interface TestCluster extends AsyncDisposable {
   readonly localAws: LocalAws;
   readonly folder: string;
   readonly outputs: Readonly<Record<string, string>>;
@@ -218,6 +218,9 @@ export function testCluster(
     close() {
       closed ??= close();
       return closed;
+    },
+    [Symbol.asyncDispose]() {
+      return this.close();
     },
   };
 }

@@ -40,28 +40,29 @@ test.each([
   ['3.2.32', 2],
   [latestPatch('3.7'), 2],
 ])('etcd %s serves during %d renewals of its certificate', async (etcd, times) => {
-  const cluster = await createdCluster({ members: 3, etcd, settings: { tls: true }, revised: shortenCertificates });
-  try {
-    const identity = await clientIdentity(cluster);
-    // A halted operation can keep the lock for longer than the certificates live.
-    await setInRecord(cluster, 'lock', 'holder', 'halted');
-    const before = await startsOf(cluster);
-    const addresses = (await cluster.members()).map(({ address }) => address);
-    const load = await startLoad({ target: { addresses, version: etcd, identity }, everyMs: 20 });
-    for (let time = 0; time < times; time++) await untilRenewed(cluster, identity);
-    const { offered, failed, record } = await load.stop();
-    const errors = [...new Set(record.attempts.flatMap(({ error }) => error ?? []))];
-    expect(offered).toBeGreaterThan(500);
-    const restarts = await startedSince(cluster, before);
-    if (getMinorFacts(etcd).tls.reloads) expect([failed, errors, restarts]).toEqual([0, [], [0, 0, 0]]);
-    else {
-      // Each member restarts, which fails its pending writes.
-      expect([failed < offered / 20, restarts]).toEqual([true, [1, 1, 1]]);
-      // The last member shows its new certificate before it serves.
-      await settled(cluster, 3);
-    }
-    for (const { status } of await cluster.members()) expect(status?.health).toEqual({ verdict: 'healthy' });
-  } finally {
-    await cluster.close();
+  await using cluster = await createdCluster({
+    members: 3,
+    etcd,
+    settings: { tls: true },
+    revised: shortenCertificates,
+  });
+  const identity = await clientIdentity(cluster);
+  // A halted operation can keep the lock for longer than the certificates live.
+  await setInRecord(cluster, 'lock', 'holder', 'halted');
+  const before = await startsOf(cluster);
+  const addresses = (await cluster.members()).map(({ address }) => address);
+  const load = await startLoad({ target: { addresses, version: etcd, identity }, everyMs: 20 });
+  for (let time = 0; time < times; time++) await untilRenewed(cluster, identity);
+  const { offered, failed, record } = await load.stop();
+  const errors = [...new Set(record.attempts.flatMap(({ error }) => error ?? []))];
+  expect(offered).toBeGreaterThan(500);
+  const restarts = await startedSince(cluster, before);
+  if (getMinorFacts(etcd).tls.reloads) expect([failed, errors, restarts]).toEqual([0, [], [0, 0, 0]]);
+  else {
+    // Each member restarts, which fails its pending writes.
+    expect([failed < offered / 20, restarts]).toEqual([true, [1, 1, 1]]);
+    // The last member shows its new certificate before it serves.
+    await settled(cluster, 3);
   }
+  for (const { status } of await cluster.members()) expect(status?.health).toEqual({ verdict: 'healthy' });
 });

@@ -6,6 +6,7 @@ import { chmodSync, existsSync, linkSync, mkdirSync, readdirSync, rmSync, writeF
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { Fault } from '#model/reports/faults.ts';
+import { temporaryAt } from '../../../../agent/host/files.ts';
 import { readPidFile, readStartTime } from '../../../../agent/host/processes.ts';
 
 export interface OpenFolder {
@@ -68,15 +69,13 @@ export function takeLock(lock: string, folder: string): void {
 
 /** Creates the file with its content, so that others never see it empty. Returns false if it exists. */
 function createPidFile(file: string): boolean {
-  const own = `${file}.${process.pid}`;
-  writeFileSync(own, `${process.pid} ${readStartTime(process.pid)}\n`);
+  using own = temporaryAt(`${file}.${process.pid}`);
+  writeFileSync(own.path, `${process.pid} ${readStartTime(process.pid)}\n`);
   try {
-    linkSync(own, file);
+    linkSync(own.path, file);
     return true;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
     return false;
-  } finally {
-    rmSync(own);
   }
 }

@@ -31,7 +31,7 @@ async function* readBytes(body: Readable): AsyncGenerator<Uint8Array> {
  */
 export async function write(path: string, body: Readable, hashes: readonly Hash[]): Promise<number> {
   let size = 0;
-  const file = await open(`${path}.part`, 'w');
+  await using file = await open(`${path}.part`, 'w');
   try {
     for await (const chunk of splitIntoParts(readBytes(body), chunkBytes)) {
       for (const hash of hashes) hash.update(chunk);
@@ -41,8 +41,6 @@ export async function write(path: string, body: Readable, hashes: readonly Hash[
   } catch (error) {
     rmSync(`${path}.part`, { force: true });
     throw error;
-  } finally {
-    await file.close();
   }
   renameSync(`${path}.part`, path);
   return size;

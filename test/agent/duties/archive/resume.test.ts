@@ -137,7 +137,7 @@ test('the data is synced before it becomes that of the member', async () => {
   const synced: string[] = [];
   replace(fs.promises, 'open', async (path: string) => ({
     sync: async () => disk.hasMember() || synced.push(path),
-    close: async () => {},
+    [Symbol.asyncDispose]: async () => {},
   }));
   await step();
   expect(synced).toContainEqual(expect.stringMatching(/member\/wal\/0\.wal$/));

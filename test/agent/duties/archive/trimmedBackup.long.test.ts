@@ -101,15 +101,11 @@ testInGit.each(['2.0.5', '2.1.1', ...ladder])('etcd %s', async (version) => {
   expect(readdirSync(join(unpacked, 'data/member/snap')).filter((name) => name.endsWith('.snap'))).toHaveLength(1);
 
   async function expectKeys(home: string, archived: string | null) {
-    const etcd = await startEtcd(version, address, home);
-    try {
-      await eventually('a new write', () => write(address, version, 'new', 'yes').then(() => true), 60_000);
-      const found: Record<string, unknown> = {};
-      for (const key of ['first', 'large', 'last', 'archived']) found[key] = await read(address, version, key);
-      expect(found).toEqual({ first: 'yes', large: 'small', last: 'yes', archived });
-    } finally {
-      await etcd.stop();
-    }
+    await using _etcd = await startEtcd(version, address, home);
+    await eventually('a new write', () => write(address, version, 'new', 'yes').then(() => true), 60_000);
+    const found: Record<string, unknown> = {};
+    for (const key of ['first', 'large', 'last', 'archived']) found[key] = await read(address, version, key);
+    expect(found).toEqual({ first: 'yes', large: 'small', last: 'yes', archived });
   }
   async function restore(sources: string, log: string[]) {
     const home = newFolder();

@@ -18,7 +18,7 @@ test.each([
   await notes.noteProgress(progress);
   expect(fs.statSync(join(state, 'progress.json')).size).toBe(256);
   const { done, call } = createTrace();
-  const file = { write: () => call('write')(), datasync: call('sync', failure), close: call('close') };
+  const file = { write: () => call('write')(), datasync: call('sync', failure), [Symbol.asyncDispose]: call('close') };
   replace(fs.promises, 'open', async () => file);
   done.push(
     await notes.noteProgress(progress).then(

@@ -92,15 +92,11 @@ test.each(started('2.3.8', newest, ...(isAll ? others : [])))('etcd %s', async (
     }
     expect(await addArchivedLog({ ...restored, entries: batches(), until, fileBytes: 4_000 })).toBe(until);
     await prepareNewCluster({ ...restored, clusterId: 'abcdef01', peerUrl: peerUrl(address) });
-    const etcd = await startEtcd(version, address, home);
-    try {
-      await eventually('a new write', () => write(address, version, 'new', 'yes').then(() => true), 30_000);
-      for (let key = 0; key < 60; key++) {
-        const last = written - 1 - ((written - 1 - key) % 60);
-        expect([key, await read(address, version, `k${key}`)]).toEqual([key, `v${last}`]);
-      }
-    } finally {
-      await etcd.stop();
+    await using _etcd = await startEtcd(version, address, home);
+    await eventually('a new write', () => write(address, version, 'new', 'yes').then(() => true), 30_000);
+    for (let key = 0; key < 60; key++) {
+      const last = written - 1 - ((written - 1 - key) % 60);
+      expect([key, await read(address, version, `k${key}`)]).toEqual([key, `v${last}`]);
     }
   }
 });

@@ -31,10 +31,6 @@ test.each(started(newest, ...(isAll ? others : [])))('etcd %s', async (version) 
   await first.kill();
   const member = { version, dataDir: first.dataDir, clusterId: 'abcdef01', peerUrl: peerUrl(address) };
   await prepareNewCluster({ ...member, withoutAuth: true });
-  const restored = await startEtcd(version, address, folder);
-  try {
-    await eventually('a read without a user', async () => (await read(address, version, 'secret')) === 'yes', 60_000);
-  } finally {
-    await restored.stop();
-  }
+  await using _restored = await startEtcd(version, address, folder);
+  await eventually('a read without a user', async () => (await read(address, version, 'secret')) === 'yes', 60_000);
 });

@@ -12,18 +12,14 @@ async function readEnds(cluster: TestCluster): Promise<readonly number[]> {
 
 test('the agents renew once and at once if certificateDays rises, and no period counts for the alarm', async () => {
   const options = { members: 3, etcd: newest, tls: true };
-  const cluster = await createdCluster(options);
-  try {
-    await sleep(120_000);
-    await deployCluster(cluster.localAws, await prepareTestCluster({ ...options, settings: { certificateDays: 30 } }));
-    await sleep(90_000);
-    const ends = await readEnds(cluster);
-    expect(ends.map((endMs) => Math.round((endMs - Date.now()) / 86_400_000))).toEqual([30, 30, 30]);
-    await sleep(120_000);
-    expect(await readEnds(cluster)).toEqual(ends);
-    expect(readMinutes(cluster, 'CertificateLifeLeftPercent', 'Minimum')).not.toEqual([]);
-    expect(countBreaches(cluster, 'CertificatesNotRenewed')).toBe(0);
-  } finally {
-    await cluster.close();
-  }
+  await using cluster = await createdCluster(options);
+  await sleep(120_000);
+  await deployCluster(cluster.localAws, await prepareTestCluster({ ...options, settings: { certificateDays: 30 } }));
+  await sleep(90_000);
+  const ends = await readEnds(cluster);
+  expect(ends.map((endMs) => Math.round((endMs - Date.now()) / 86_400_000))).toEqual([30, 30, 30]);
+  await sleep(120_000);
+  expect(await readEnds(cluster)).toEqual(ends);
+  expect(readMinutes(cluster, 'CertificateLifeLeftPercent', 'Minimum')).not.toEqual([]);
+  expect(countBreaches(cluster, 'CertificatesNotRenewed')).toBe(0);
 });

@@ -83,6 +83,10 @@ export function withCallback(run: Any): Any {
 /** As much of a FileHandle as this project uses. */
 function handleOf(fd: number): object {
   let isOpen = true;
+  async function close(): Promise<void> {
+    if (isOpen) fs.closeSync(fd);
+    isOpen = false;
+  }
   return {
     async read(first: Buffer | { buffer: Buffer }, ...rest: unknown[]) {
       const buffer = Buffer.isBuffer(first) ? first : first.buffer;
@@ -95,10 +99,8 @@ function handleOf(fd: number): object {
     createReadStream: (options: object) => fs.createReadStream('', { ...options, fd, fs: { ...atOnce, close: keep } }),
     sync: async () => {},
     datasync: async () => {},
-    async close() {
-      if (isOpen) fs.closeSync(fd);
-      isOpen = false;
-    },
+    close,
+    [Symbol.asyncDispose]: close,
   };
 }
 

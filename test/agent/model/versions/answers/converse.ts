@@ -111,20 +111,16 @@ export async function converse(
 ): Promise<readonly Exchange[]> {
   const flags = flagArguments(version, ['watch-progress-notify-interval=1s']);
   const address = addresses[protocol];
-  const etcd = await startEtcd(version, address, newFolder(), flags);
-  try {
-    // Until its first election, a member rejects requests.
-    const read = { address, version, path: '/kv/range', body: { key: 'AA==' }, timeoutMs };
-    await eventually('a read', async () => (await callGateway(read)).status === 200);
-    const exchanges: Exchange[] = [];
-    for (const request of requests.filter((one) => canSend(protocol, one)))
-      exchanges.push(
-        ...(await exchange(version, protocol, request).catch((cause) => {
-          throw new Error(`etcd ${version} by ${protocol}: ${JSON.stringify(request).slice(0, 500)}`, { cause });
-        })),
-      );
-    return exchanges;
-  } finally {
-    await etcd.stop();
-  }
+  await using _etcd = await startEtcd(version, address, newFolder(), flags);
+  // Until its first election, a member rejects requests.
+  const read = { address, version, path: '/kv/range', body: { key: 'AA==' }, timeoutMs };
+  await eventually('a read', async () => (await callGateway(read)).status === 200);
+  const exchanges: Exchange[] = [];
+  for (const request of requests.filter((one) => canSend(protocol, one)))
+    exchanges.push(
+      ...(await exchange(version, protocol, request).catch((cause) => {
+        throw new Error(`etcd ${version} by ${protocol}: ${JSON.stringify(request).slice(0, 500)}`, { cause });
+      })),
+    );
+  return exchanges;
 }
