@@ -70,8 +70,7 @@ async function readSummary(
   source: PageSource,
   { executionArn = '', status, stopDate }: AwsExecution,
 ): Promise<ExecutionSummary> {
-  const summaries = knownSummaries.get(source) ?? new Map<string, ExecutionSummary>();
-  knownSummaries.set(source, summaries);
+  const summaries = knownSummaries.getOrInsert(source, new Map());
   const key = `${executionArn} ${status} ${stopDate?.getTime()}`;
   const known = summaries.get(key);
   if (known !== undefined) return known;

@@ -54,10 +54,7 @@ export function eventView(event: HistoryEvent): EventView {
 /** Returns the last visit in each iteration. A loop enters a state several times, and a Map once per iteration. */
 function latestVisits(visits: readonly Visit[]): Set<Visit> {
   const last = new Map<Visit | null, Map<string, Visit>>();
-  for (const visit of visits) {
-    const siblings = last.get(visit.parent) ?? new Map<string, Visit>();
-    last.set(visit.parent, siblings.set(`${visit.iteration} ${visit.name}`, visit));
-  }
+  for (const visit of visits) last.getOrInsert(visit.parent, new Map()).set(`${visit.iteration} ${visit.name}`, visit);
   const latest = new Set<Visit>();
   // Parents come first, so that a container that was entered again drops the visits of its earlier run.
   for (const visit of visits) {

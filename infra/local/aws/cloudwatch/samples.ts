@@ -47,10 +47,8 @@ export function createSamples(): Samples {
   return {
     add(samples) {
       for (const sample of samples) {
-        const key = keyOf(sample.metric);
-        const kept = byMetric.get(key) ?? [];
+        const kept = byMetric.getOrInsert(keyOf(sample.metric), []);
         if (kept.push(sample) > keptSamples) kept.shift();
-        byMetric.set(key, kept);
       }
     },
     listMetrics: () => [...byMetric.values()].flatMap(([first]) => first?.metric ?? []),

@@ -1,18 +1,11 @@
 /** Patterns in policies: `*` matches any characters, `?` exactly one. Pure. */
 
-/** The project's types omit this function, because agents can run on Node 22, which lacks it. */
-const { escape: escapePattern } = RegExp as unknown as { escape(text: string): string };
-
 const memory = new Map<string, RegExp>();
 
 /** Returns true if the pattern matches the whole text. */
 export function isLike(text: string, pattern: string): boolean {
-  let expression = memory.get(pattern);
-  if (expression === undefined) {
-    expression = new RegExp(`^${escapePattern(pattern).replaceAll('\\*', '.*').replaceAll('\\?', '.')}$`, 's');
-    memory.set(pattern, expression);
-  }
-  return expression.test(text);
+  const compile = () => new RegExp(`^${RegExp.escape(pattern).replaceAll('\\*', '.*').replaceAll('\\?', '.')}$`, 's');
+  return memory.getOrInsertComputed(pattern, compile).test(text);
 }
 
 /** Compares actions without regard to case (AWS: IAM JSON policy elements: Action). */

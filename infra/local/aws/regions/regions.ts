@@ -164,9 +164,7 @@ export async function openRegions(
     open(name) {
       const known = views.get(name);
       if (known !== undefined) return Promise.resolve(known);
-      const begun = opening.get(name) ?? openNow(name).finally(() => opening.delete(name));
-      opening.set(name, begun);
-      return begun;
+      return opening.getOrInsertComputed(name, () => openNow(name).finally(() => opening.delete(name)));
     },
     close,
   };

@@ -40,11 +40,7 @@ function releaseOffer(objects: ObjectStore, bucket: string, log: (line: string) 
     /** Creates an archive and its checksum together, so that they always match. */
     produce(key) {
       const version = obtainableVersions().find((one) => key.startsWith(bucketKeys.etcdRelease(one, ownArch))) ?? '';
-      const known = making.get(version);
-      if (known !== undefined) return known;
-      const made = make(version).finally(() => making.delete(version));
-      making.set(version, made);
-      return made;
+      return making.getOrInsertComputed(version, () => make(version).finally(() => making.delete(version)));
     },
   };
 }

@@ -100,9 +100,7 @@ const patterns = new Map<string, RegExp>();
 
 /** Many patterns have no anchors, although they mean the whole value, such as `[^:*]*` for the name of a log stream. */
 export function compiled(pattern: string): RegExp {
-  const expression = patterns.get(pattern) ?? new RegExp(`^(?:${pattern})$`, 'u');
-  patterns.set(pattern, expression);
-  return expression;
+  return patterns.getOrInsertComputed(pattern, () => new RegExp(`^(?:${pattern})$`, 'u'));
 }
 
 function shown(value: unknown): string {
