@@ -59,6 +59,11 @@ test.each(['docs', 'docs/internals'])('the index of %s lists every page', (folde
   expect(listed.filter((page) => !textOf(index).includes(`](${basename(page)})`))).toEqual([]);
 });
 
+test('no page of the manual needs the internals', () => {
+  const guides = pages.filter((page) => dirname(page) === 'docs' && page !== 'docs/README.md');
+  expect(guides.filter((page) => textOf(page).includes('](internals/'))).toEqual([]);
+});
+
 describe('links resolve', () => {
   /** @param link from the project's folder */
   function isBroken(link: string): boolean {
