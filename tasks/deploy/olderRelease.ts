@@ -21,9 +21,9 @@ export async function whyReleaseIsTooOld(region: string, event: CustomResourceEv
   if (event.RequestType === 'Create') return whyStackIsOfZeroOne();
   // An earlier deployment has passed this check.
   if (old.UpdatesFrom === wanted.UpdatesFrom) return null;
-  // The properties of 1.3 are those of 1.4, so only its agents show that release.
+  // Stacks have this property from 2.0 on. Their agents can still be older, as under a lock or a pause.
   const older =
-    old.RestoresCapacity === undefined
+    old.UpdatesFrom === undefined
       ? [`the stack in ${region}`]
       : await listOlderAgents(region, wanted.QueryDocument ?? '');
   if (older.length === 0) return null;

@@ -3,7 +3,7 @@ import { userDataRevision } from '../../infra/cdk/members/revisions.ts';
 
 /** What the agent of a healthy follower reports, without the member itself. */
 export const quietAgent = {
-  agentVersion: '1.4.0',
+  agentVersion: '2.0.0',
   node: 24,
   userDataRevision,
   phase: 'running',

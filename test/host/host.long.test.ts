@@ -130,25 +130,26 @@ async function userDataEnded(host: Host): Promise<void> {
 }
 
 describe(`under the user data of ${lastOfOneZero}`, () => {
-  /** That release started etcd without lease checkpoints. Returns the planned restarts that add them. */
+  /** Returns the planned restarts: for lease checkpoints on the way to 2.0, and for the list of revoked certificates. */
   async function deployAndAwaitRestarts(): Promise<readonly string[]> {
     await deployCurrent();
-    const restarts = await within(180_000, 'the restarts for lease checkpoints', async () => {
+    const restarts = await within(180_000, 'the restarts for the list', async () => {
       const entries = (await auditTrail(cluster)).filter(({ what }) => /^etcd on \S+ restarted$/.test(what));
-      return entries.length >= 3 && entries;
+      return entries.length >= 6 && entries;
     });
     await settled(cluster, 3);
     return restarts.map(({ what, why }) => `${what}: ${why}`);
   }
 
-  test('an agent update leaves etcd running, except for one planned restart', async () => {
+  test('an agent update leaves etcd running, except for the planned restarts', async () => {
     await open(oldAssembly);
     const before = await startsOf(cluster);
+    const reasons = ['its settings have changed', 'it runs without the list of revoked certificates'];
     const planned = cluster
       .hosts()
-      .map(({ instanceId }) => `etcd on ${instanceId} restarted: its settings have changed`);
+      .flatMap(({ instanceId }) => reasons.map((why) => `etcd on ${instanceId} restarted: ${why}`));
     expect((await deployAndAwaitRestarts()).toSorted()).toEqual(planned.toSorted());
-    expect(await startedSince(cluster, before)).toEqual([1, 1, 1]);
+    expect(await startedSince(cluster, before)).toEqual([2, 2, 2]);
     for (const host of cluster.hosts()) {
       await eventually('the release is accepted', () => host.sh(`ls ${agentReleases}/current.cjs`));
       expect((await healthy(host)).etcd.crashes).toBe(0);

@@ -1,8 +1,8 @@
 /** A test cluster of three members with TLS, whose instances are containers. */
 import { deployCluster } from '../../infra/local/start/deploy.ts';
-import { openTestCluster, prepareTestCluster, succeeds, type TestCluster } from '../cluster/support/cluster.ts';
+import { openTestCluster, prepareTestCluster, succeeds, type TestCluster, within } from '../cluster/support/cluster.ts';
 import { assemblyOf, lastOfOneZero } from '../cluster/support/olderSources.ts';
-import { updateToOneFour } from '../cluster/support/updates.ts';
+import { updateToTwoZero } from '../cluster/support/updates.ts';
 import { createHost, type Host } from './container.ts';
 import type { Network } from './network.ts';
 import { etcd } from './prepare.ts';
@@ -64,9 +64,13 @@ export async function openHostCluster(network: Network, assembly?: string): Prom
     isCurrent: (host) => current.has(host),
     async deployCurrent() {
       if (isDeployed) return;
-      await updateToOneFour(cluster, { etcdVersion: etcd.first });
       // Today's defaults would restart the members.
       const settings = { advertiseNames: false, boundLog: false, tuneMemory: false };
+      await updateToTwoZero(cluster, { etcdVersion: etcd.first, ...settings });
+      // Release 1.0 started etcd without them.
+      await within(180_000, 'the restarts for lease checkpoints', async () =>
+        (await cluster.members()).every(({ status }) => (status?.etcd.starts ?? 0) > 1),
+      );
       const prepared = await prepareTestCluster({ ...clusterOptions, settings });
       // These sources have state machines that the earlier release lacks.
       Object.assign(cluster.outputs, await deployCluster(cluster.localAws, prepared));

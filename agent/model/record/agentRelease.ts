@@ -53,7 +53,7 @@ export const trialSeconds = 6 * 60;
 /** A release that exits soon after its start must not spread. */
 export const acceptedAfterSeconds = 2 * 60;
 /** The oldest release that this one is deployed over, and whose agents and executions work beside its own. */
-export const oldestUpdatable = '1.4';
+export const oldestUpdatable = '2.0';
 
 /** @param agentVersion X.Y.Z, with or without the digits of its bundle */
 export function isTooOld(agentVersion: string): boolean {

@@ -79,8 +79,7 @@ export function createPreflight(scope: Stack, props: PreflightProps): Preflight 
     Members: String(place.members),
     UpdatesFrom: oldestUpdatable,
     QueryDocument: queryDocumentName(cluster),
-    // The function of 1.4 reads these two if a user goes back to it.
-    KeepsCapacity: 'true',
+    // The function of 2.0 refuses a stack without it as too old, if a user goes back to that release.
     RestoresCapacity: 'true',
     InstanceType: settings.instanceType ?? '',
     InstanceTypes: instanceTypes[settings.architecture].join(),

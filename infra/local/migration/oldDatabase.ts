@@ -28,7 +28,9 @@ const resourcesIn = (database: DatabaseSync) => documents<StoredResource>(databa
 /** Returns the preflight of each stack that this release has not deployed yet. */
 export function listOlderPreflights(database: DatabaseSync): readonly StoredResource[] {
   const all = resourcesIn(database).all();
-  return all.filter(({ type, properties }) => type === 'Custom::Preflight' && properties.UpdatesFrom === undefined);
+  return all.filter(
+    ({ type, properties }) => type === 'Custom::Preflight' && properties.UpdatesFrom !== oldestUpdatable,
+  );
 }
 
 /** Lets the stacks pass the preflight, and ends the executions. Idempotent, and one transaction. */
@@ -41,8 +43,9 @@ export function prepareUpdate(database: DatabaseSync): void {
         ...preflight,
         properties: { ...properties, UpdatesFrom: oldestUpdatable },
       });
-      // The first stacks lack this resource. Its creation would reset the capacity, which an operation may have changed.
-      if (properties.KeepsCapacity === undefined)
+      // Stacks before 1.1 can have neither property, and then lack this resource. Its creation would reset the capacity, which an
+      // operation may have changed.
+      if (properties.UpdatesFrom === undefined && properties.KeepsCapacity === undefined)
         resources.put(`${stackName}/GroupCapacity`, {
           stackName,
           logicalId: 'GroupCapacity',

@@ -84,7 +84,7 @@ function isRefused(file: string): boolean {
   using database = openDatabase(file);
   const preflights = listOlderPreflights(database);
   if (preflights.length === 0) return false;
-  if (preflights.some(({ properties }) => properties.RestoresCapacity === undefined)) return true;
+  if (preflights.some(({ properties }) => properties.UpdatesFrom === undefined)) return true;
   return membersIn(database).some(({ instanceId }) => hasOldAgent(join(dirname(file), 'instances', instanceId)));
 }
 

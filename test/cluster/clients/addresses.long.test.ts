@@ -10,7 +10,9 @@ import { keepEndpoints, problemsNow, startCli } from '../support/commands.ts';
 import { checkLastingNames } from '../support/dns.ts';
 import { gone, settled, terminate, updateGroup } from '../support/group.ts';
 import { assemblyOf, lastOfOneZero } from '../support/olderSources.ts';
-import { updateToOneFour } from '../support/updates.ts';
+import { awaitRestartsForList } from '../support/restartsForList.ts';
+import { awaitUpdatedAgents, updateToTwoZero } from '../support/updates.ts';
+import { startedSince, startsOf } from '../support/upgrade.ts';
 
 /** Members of a later minor would restart for lease checkpoints, which 1.0 did not give them. */
 const options = { members: 3, etcd: '3.4.15', tls: true };
@@ -54,15 +56,17 @@ async function namesFollow(): Promise<void> {
   await within(60_000, 'the names have the members', () => checkLastingNames(cluster, addresses));
 }
 
-test('a deployment adds the names under load, with no restart, and leaves a record of the operator alone', async () => {
-  const processes = async () => (await cluster.members()).map(({ status }) => status?.etcd.pid);
-  const before = await processes();
+test('a deployment adds the names under load, with no restart for them, and leaves a record of the operator alone', async () => {
+  const starts = await startsOf(cluster);
   changeAsOperator('CREATE');
   const clients = await startClients(cluster, { etcd: options.etcd, everyMs: 50, mostLost: 0.02 });
-  await updateToOneFour(cluster, { etcdVersion: options.etcd });
   const settings = { advertiseNames: false, boundLog: false, tuneMemory: false };
+  await updateToTwoZero(cluster, { etcdVersion: options.etcd, ...settings });
+  expect(await startedSince(cluster, starts)).toEqual([0, 0, 0]);
   const outputs = await deployCluster(cluster.localAws, await prepareTestCluster({ ...options, settings }));
   keepEndpoints({ ...cluster, outputs });
+  await awaitUpdatedAgents(cluster);
+  await awaitRestartsForList(cluster);
   const endpoints = lastingNames(domain).slice(1);
   expect(outputs.ClientEndpoints).toBe(endpoints.map((name) => `https://${name}:2379`).join());
 
@@ -73,7 +77,7 @@ test('a deployment adds the names under load, with no restart, and leaves a reco
   });
   expect(new Set(refusals)).toEqual(new Set([null]));
   await clients.wereServed();
-  expect([await processes(), recordsAt(domain)]).toEqual([before, [ofOperator]]);
+  expect([await startedSince(cluster, starts), recordsAt(domain)]).toEqual([[1, 1, 1], [ofOperator]]);
   expect(await problemsNow(cluster)).toContainEqual({ heading: 'name-taken', text: expect.stringContaining(domain) });
 
   changeAsOperator('DELETE');

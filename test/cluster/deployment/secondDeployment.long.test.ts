@@ -9,7 +9,8 @@ import { newest as etcd } from '../../etcdVersions.ts';
 import { prepareOwnApp } from '../../infra/cdk/ownApp.ts';
 import { createdCluster, type TestCluster, testRegions, within } from '../support/cluster.ts';
 import { replace } from '../support/group.ts';
-import { assemblyOf, lastOfOneFour } from '../support/olderSources.ts';
+import { assemblyOf, lastOfTwoZero } from '../support/olderSources.ts';
+import { awaitRestartsForList } from '../support/restartsForList.ts';
 import { expectNoLoss, startTraffic } from '../support/traffic.ts';
 
 const app = prepareOwnApp();
@@ -51,7 +52,7 @@ async function expectRefusal(deploy: () => Promise<unknown>, reason: string): Pr
 describe.each([
   { where: 'one region', members: 3, placed: { members: 3 } },
   { where: 'two regions', members: [2, 1], placed: { regions } },
-] as const)('a cluster that release 1.4 has created in $where', ({ members, placed }) => {
+] as const)('a cluster that release 2.0 has created in $where', ({ members, placed }) => {
   const settings = { etcdVersion: etcd, recordTtlSeconds: 1, ...placed };
   const deploy = (props: EtcdClusterProps, stage = '', noRollback = false) =>
     cluster.localAws.deploy(app.synthesize({ ...settings, ...props }, stage), { noRollback });
@@ -59,7 +60,7 @@ describe.each([
   let id: string;
 
   beforeAll(async () => {
-    cluster = await createdCluster({ members, etcd, tls: true, assembly: assemblyOf(lastOfOneFour, settings) });
+    cluster = await createdCluster({ members, etcd, tls: true, assembly: assemblyOf(lastOfTwoZero, settings) });
     await within(60_000, 'the endpoints', () => reachEndpoints());
     id = listZones()[0]?.id ?? '';
   });
@@ -77,6 +78,7 @@ describe.each([
 
   test('without a rollback, refuses a repetition too, and accepts the return', async () => {
     await deploy({});
+    await awaitRestartsForList(cluster);
     for (const _attempt of [1, 2]) await expect(deploy({ tls: false }, '', true)).rejects.toThrow('only https');
     expect((await deploy({})).ClientEndpoints).toBe(cluster.outputs.ClientEndpoints);
   });

@@ -8,7 +8,7 @@ import { readAdvisedInput } from '../support/alarmGate.ts';
 import { createdCluster, prepareTestCluster, succeeds } from '../support/cluster.ts';
 import { runRotation, upgrade } from '../support/executions.ts';
 import { assemblyOf, lastOfFormatFour } from '../support/olderSources.ts';
-import { awaitUpdatedAgents, updateToOneFour } from '../support/updates.ts';
+import { awaitUpdatedAgents, updateToTwoZero } from '../support/updates.ts';
 import { expectUpgraded } from '../support/upgrade.ts';
 
 test('the plan finds members that 3.6 would reject, and the rotation that it advises lets the upgrade succeed', async () => {
@@ -17,7 +17,7 @@ test('the plan finds members that 3.6 would reject, and the rotation that it adv
   const cluster = await createdCluster({ ...options, assembly });
   onTestFinished(cluster.close);
   await succeeds(upgrade(cluster, { to: '3.5.36' }));
-  await updateToOneFour(cluster, { etcdVersion: options.etcd, tls: false });
+  await updateToTwoZero(cluster, { etcdVersion: options.etcd, tls: false });
   await deployCluster(cluster.localAws, await prepareTestCluster(options));
   await awaitUpdatedAgents(cluster);
 

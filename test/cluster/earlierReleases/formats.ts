@@ -11,4 +11,5 @@ export const formats = [
   older.lastWithStoredAdvice,
   older.lastWithTwoRegions,
   older.lastOfOneFour,
+  older.lastOfTwoZero,
 ];

@@ -8,7 +8,7 @@ import { startClients, underUpgrade } from '../support/clients.ts';
 import { createdCluster, succeeds, type TestCluster, within } from '../support/cluster.ts';
 import { groupOf, settled } from '../support/group.ts';
 import { backedUp, maintain, publishImage, runningImages } from '../support/maintenance.ts';
-import { assemblyOf, lastOfFormatTwo, lastOfOneFour, lastOfOneZero } from '../support/olderSources.ts';
+import { assemblyOf, lastOfFormatTwo, lastOfOneFour, lastOfOneZero, lastOfTwoZero } from '../support/olderSources.ts';
 import { awaitUpdatedAgents } from '../support/updates.ts';
 
 const settings = { tls: false, recordTtlSeconds: 1 };
@@ -28,7 +28,7 @@ async function replaceOne(cluster: TestCluster, version: string): Promise<void> 
   expect((await readStatuses(cluster)).map((status) => status?.etcd.version)).toEqual(Array(3).fill(version));
 }
 
-/** Updates a cluster of this commit to 1.4, and then to this release with these settings. */
+/** Updates a cluster of this commit through 1.4 and 2.0 to this release, with these settings. */
 async function takeDefaults(commit: string, more: object) {
   const cluster = await createdCluster({ members: 3, etcd, assembly: assemblyOf(commit, settings) });
   onTestFinished(cluster.close);
@@ -48,6 +48,7 @@ async function takeDefaults(commit: string, more: object) {
   const newKernel = publishImage(localAws);
   const clients = await startClients(cluster, underUpgrade(etcd));
 
+  await deploy(cluster, assemblyOf(lastOfTwoZero, { ...settings, ...more }));
   await deploy(cluster, await synthesizedAssembly({ ...settings, ...more }));
   await within(300_000, 'all members have restarted', async () =>
     readDefaults((await cluster.members()).map(({ status }) => status)).every((both) => both.every(Boolean)),
@@ -73,9 +74,9 @@ test('a cluster of 1.1 with a window takes the defaults under load, and the wind
   expect(runningImages(cluster)).toEqual(Array(3).fill(newKernel));
 });
 
-test('a cluster of 1.4 keeps its dashboard, and a newer default patch restarts no member', async () => {
+test('a cluster of 2.0 keeps its dashboard, and a newer default patch restarts no member', async () => {
   const older = '3.6.17';
-  const assembly = assemblyOf(lastOfOneFour, { ...settings, etcdVersion: older });
+  const assembly = assemblyOf(lastOfTwoZero, { ...settings, etcdVersion: older });
   const cluster = await createdCluster({ members: 3, etcd: older, assembly });
   onTestFinished(cluster.close);
   const listKept = async () => ({

@@ -47,7 +47,7 @@ testIf(previous !== '')('a deployment over the previous release keeps the cluste
   await deployCluster(cluster.localAws, await prepareTestCluster(options));
   // The agents change one at a time, so old and new ones work side by side meanwhile.
   await awaitUpdatedAgents(cluster);
-  await awaitRestartsForList(cluster, starts);
+  await awaitRestartsForList(cluster);
   expect({ resources: lasting(), members: await members() }).toEqual(before);
   expect(await startedSince(cluster, starts)).toEqual([1, 1, 1]);
   expect((await describeGroup(cluster)).InstanceLifecyclePolicy?.RetentionTriggers?.TerminateHookAbandon).toBe(

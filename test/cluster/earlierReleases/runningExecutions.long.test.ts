@@ -8,26 +8,28 @@ import { createdCluster, prepareTestCluster, succeeds, type TestCluster } from '
 import { redrive, runRotation, startUpgrade } from '../support/executions.ts';
 import { groupOf } from '../support/group.ts';
 import { beforeState, brokenTask } from '../support/lambdas.ts';
-import { assemblyOf, lastOfOneFour } from '../support/olderSources.ts';
+import { assemblyOf, lastOfTwoZero } from '../support/olderSources.ts';
 import { lockOf } from '../support/record.ts';
+import { awaitRestartsForList } from '../support/restartsForList.ts';
 import { expectUpgraded, findRunning } from '../support/upgrade.ts';
 
 const options = { members: 3, etcd: '3.5.31', tls: true };
 const to = '3.5.36';
 
-/** Returns a cluster of release 1.4, over which these sources are deployed when an execution reaches the state. */
+/** Returns a cluster of release 2.0, over which these sources are deployed when an execution reaches the state. */
 async function createUpdatedAt(state: string): Promise<{ cluster: TestCluster; updated: Promise<void> }> {
   const update = await prepareTestCluster(options);
-  const assembly = assemblyOf(lastOfOneFour, { etcdVersion: options.etcd });
+  const assembly = assemblyOf(lastOfTwoZero, { etcdVersion: options.etcd });
   const cluster = await createdCluster({ ...options, assembly });
   onTestFinished(cluster.close);
   return { cluster, updated: beforeState(cluster.localAws, state, () => deployCluster(cluster.localAws, update)) };
 }
 
 async function expectFinished(cluster: TestCluster, release: string): Promise<void> {
-  await expectUpgraded(cluster, release, 3);
   expect((await lockOf(cluster))?.holder).toBeUndefined();
   expect((await groupOf(cluster)).suspended).toEqual([]);
+  await awaitRestartsForList(cluster);
+  await expectUpgraded(cluster, release, 3);
 }
 
 test('an upgrade continues after a loss, halts with advice that works, and ends', async () => {

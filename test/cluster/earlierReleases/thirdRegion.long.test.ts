@@ -19,7 +19,7 @@ import { expectPlaced } from '../support/multiregion.ts';
 import { assemblyOf, lastWithTwoRegions } from '../support/olderSources.ts';
 import { changeRegions, spread } from '../support/regionMembers.ts';
 import { awaitRestartsForList } from '../support/restartsForList.ts';
-import { awaitUpdatedAgents, updateToOneFour } from '../support/updates.ts';
+import { awaitUpdatedAgents, updateToTwoZero } from '../support/updates.ts';
 import { startedSince, startsOf } from '../support/upgrade.ts';
 
 const etcd = latestPatch('3.5');
@@ -57,10 +57,10 @@ test('2 + 1 members keep their stacks, names and clients, and become 1 + 1 + 1',
   });
   const [before, starts] = [await readLasting(cluster), await startsOf(cluster)];
 
-  await updateToOneFour(cluster, settings);
+  await updateToTwoZero(cluster, settings);
   await deploy([2, 1]);
   await awaitUpdatedAgents(cluster);
-  await awaitRestartsForList(cluster, starts);
+  await awaitRestartsForList(cluster);
   await eventually('all records', async () => expect(await readLasting(cluster)).toEqual(before) ?? true);
 
   await setRoundTrip(cluster.localAws, roundTripMs, threeTestRegions);

@@ -13,7 +13,7 @@ import { settled } from '../support/group.ts';
 import { setAsideBy } from '../support/instanceFiles.ts';
 import { limitMemory } from '../support/memoryLimit.ts';
 import { assemblyOf, lastOfFormatFour } from '../support/olderSources.ts';
-import { awaitUpdatedAgents, updateToOneFour } from '../support/updates.ts';
+import { awaitUpdatedAgents, updateToTwoZero } from '../support/updates.ts';
 
 const memoryMiB = 512;
 const etcd = '3.6.17';
@@ -33,7 +33,7 @@ async function createWithLargeLog(): Promise<TestCluster> {
 }
 
 async function deployThisRelease(cluster: TestCluster): Promise<void> {
-  await updateToOneFour(cluster, { tls: false, etcdVersion: etcd, ...settings });
+  await updateToTwoZero(cluster, { tls: false, etcdVersion: etcd, ...settings, boundLog: false });
   const unchanged = { ...options, settings: { ...settings, boundLog: false } };
   await deployCluster(cluster.localAws, await prepareTestCluster(unchanged));
   keepEndpoints(cluster);

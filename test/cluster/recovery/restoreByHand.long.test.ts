@@ -8,31 +8,25 @@ import { afterAll, expect, test } from '@jest/globals';
 import { problemsOf } from '../../../infra/cli/status/problems/findProblems.ts';
 import { resolveEtcd, resolveEtcdutl } from '../../../infra/local/etcd/resolve.ts';
 import { write } from '../../../infra/local/rehearse/kv.ts';
-import { deployCluster } from '../../../infra/local/start/deploy.ts';
 import { newFolder } from '../../folders.ts';
 import { expectLabelled } from '../../jest/expectations.ts';
 import { countAt, etcd, writeAll } from '../support/archive.ts';
 import { clientIdentity } from '../support/clientIdentity.ts';
-import { createdCluster, eventually, prepareTestCluster, type TestCluster } from '../support/cluster.ts';
+import { createdCluster, eventually, type TestCluster } from '../support/cluster.ts';
 import { keepEndpoints, kill, startCli } from '../support/commands.ts';
 import { readStatusHere } from '../support/console.ts';
 import { disableAgent } from '../support/disabledAgent.ts';
 import { etcdctlAs } from '../support/etcdctl.ts';
 import type { Member } from '../support/group.ts';
 import { layoutOf, setAsideBy } from '../support/instanceFiles.ts';
-import { assemblyOf } from '../support/olderSources.ts';
-import { itemOf } from '../support/record.ts';
 
-/** Its agents start any data. */
-const releaseWithoutFence = 'c501f023';
 const options = { members: 3, etcd, tls: true };
 const file = join(newFolder(), 'etcd.db');
 let cluster: TestCluster;
 afterAll(() => cluster?.close());
 
-async function openWithSnapshot(assembly?: string): Promise<void> {
-  await cluster?.close();
-  cluster = await createdCluster({ ...options, ...(assembly && { assembly }) });
+async function openWithSnapshot(): Promise<void> {
+  cluster = await createdCluster(options);
   await writeAll(cluster, 'saved', 5);
   const [{ address = '' } = {}] = await cluster.members();
   await (await etcdctlAs(address, await clientIdentity(cluster)))('snapshot', 'save', file);
@@ -87,7 +81,7 @@ async function countWriters(): Promise<number> {
 }
 
 /** @param hasServed whether members may take writes until they are held */
-async function awaitAllHeld(hasServed = false): Promise<void> {
+async function awaitAllHeld(): Promise<void> {
   let writers = 0;
   const names = (await cluster.members()).map(({ instanceId }) => instanceId);
   const listKept = () => names.flatMap((name) => setAsideBy(cluster, name));
@@ -97,7 +91,7 @@ async function awaitAllHeld(hasServed = false): Promise<void> {
     async () => {
       const found = problemsOf(await readStatusHere(cluster));
       const held = found.filter(({ heading }) => heading === 'data-of-another-cluster');
-      if (!hasServed) writers += await countWriters();
+      writers += await countWriters();
       if (writers > 0) return found;
       return names.every((name) => held.some(({ text }) => text.includes(name))) && found;
     },
@@ -159,16 +153,3 @@ test('a forced new cluster beside a quorum is set aside, and three of them are h
   await forceNewClusters(await cluster.members());
   await awaitAllHeld();
 }, 600_000);
-
-test('three clusters that an earlier release has started stop with the update', async () => {
-  await openWithSnapshot(assemblyOf(releaseWithoutFence, { members: 3, etcdVersion: etcd, tls: true }));
-  await restoreByHand(() => []);
-  await eventually('three clusters', async () => (await countWriters()) === 3);
-  // The agents note the new data as that of their members.
-  await sleep(20_000);
-  const outputs = await deployCluster(cluster.localAws, await prepareTestCluster(options));
-  cluster = { ...cluster, outputs };
-  await awaitAllHeld(true);
-  expect(await itemOf(cluster, 'agentRelease')).not.toHaveProperty('failedOn');
-  await recoverSnapshot();
-}, 900_000);

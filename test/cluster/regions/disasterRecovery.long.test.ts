@@ -13,7 +13,7 @@ import { createdCluster, eventually, sdkOptions, statusOf, type TestCluster, tes
 import { type Finished, startCommand } from '../support/commands.ts';
 import { etcdctlAs } from '../support/etcdctl.ts';
 import { pause } from '../support/instanceFaults.ts';
-import { assemblyOf, lastOfOneFour } from '../support/olderSources.ts';
+import { assemblyOf, lastOfTwoZero } from '../support/olderSources.ts';
 import { cutFromAws } from '../support/partitions.ts';
 import {
   bootstrapClone,
@@ -153,7 +153,7 @@ async function switchOff({ localAws, outputs }: TestCluster, region: string): Pr
 
 test.each([
   { which: 'this release', members: 3, copyRegion: third, commit: null },
-  { which: 'the previous release', members: 3, copyRegion: third, commit: lastOfOneFour },
+  { which: 'the previous release', members: 3, copyRegion: third, commit: lastOfTwoZero },
   { which: 'two regions', members: [2, 1], copyRegion: second, commit: null },
 ] as const)(
   'a clone keeps the names of a source of $which',
@@ -210,16 +210,11 @@ test.each([
     await cut?.heal();
     await eventually('the old agents have read the zone', async () => {
       const agents = await Promise.all(old.map(({ address }) => statusOf(address)));
-      // The agents of the previous release only report the takeover.
-      const hasRead = commit
-        ? agents.some((agent) => agent?.dns?.verdict === 'notOurs')
-        : agents.every((agent) => agent?.etcd.pid === null);
-      return wrongNames.length > 0 || hasRead;
+      return wrongNames.length > 0 || agents.every((agent) => agent?.etcd.pid === null);
     });
     expect(wrongNames).toEqual([]);
     expect((await runIn(source, home, 'status')).text).toContain(`in ${third} has taken over`);
 
-    if (commit) await switchOff(source, home);
     await expectSuccess(runIn(source, home, `restore ${findInPage('npx etcd-appliance restore')}`));
     const rescued = readSavedKeys(source);
     expect(rescued.filter((key) => key.includes('late/'))).toHaveLength(5);

@@ -1,7 +1,6 @@
 /** The way from an earlier release to these sources. */
 import { type TestCluster, within } from './cluster.ts';
-import { assemblyOf, lastOfOneFour } from './olderSources.ts';
-
+import { assemblyOf, lastOfOneFour, lastOfTwoZero } from './olderSources.ts';
 import { itemOf } from './record.ts';
 
 /** Waits until every agent runs the release of the last deployment, and sees its member. */
@@ -13,10 +12,15 @@ export async function awaitUpdatedAgents(cluster: TestCluster): Promise<void> {
 }
 
 /**
- * Takes the step that a deployment of these sources requires of an older cluster.
+ * Deploys a commit, and waits until every agent runs it.
  * @param settings as for `assemblyOf`
  */
-export async function updateToOneFour(cluster: TestCluster, settings: object): Promise<void> {
-  await cluster.localAws.deploy(assemblyOf(lastOfOneFour, settings));
+export async function updateTo(cluster: TestCluster, commit: string, settings: object): Promise<void> {
+  await cluster.localAws.deploy(assemblyOf(commit, settings));
   await awaitUpdatedAgents(cluster);
+}
+
+/** Takes the steps that a deployment of these sources requires of a cluster from before 1.4. */
+export async function updateToTwoZero(cluster: TestCluster, settings: object): Promise<void> {
+  for (const commit of [lastOfOneFour, lastOfTwoZero]) await updateTo(cluster, commit, settings);
 }

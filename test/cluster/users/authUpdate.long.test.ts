@@ -15,7 +15,8 @@ import { createdCluster, eventually, prepareTestCluster, sdkOptions } from '../s
 import { keepEndpoints, problemsNow, startCli } from '../support/commands.ts';
 import { assemblyOf, git, lastOfFormatTwo } from '../support/olderSources.ts';
 import { itemOf } from '../support/record.ts';
-import { awaitUpdatedAgents, updateToOneFour } from '../support/updates.ts';
+import { awaitRestartsForList } from '../support/restartsForList.ts';
+import { awaitUpdatedAgents, updateToTwoZero } from '../support/updates.ts';
 
 const testInGit = testIf(git('rev-parse', '--verify', '--quiet', lastOfFormatTwo) !== '');
 /** `app1` is this process. */
@@ -80,12 +81,13 @@ async function olderCluster(members: number, settings: object) {
     },
     /** Deploys these sources, and waits until all agents run them. */
     async deploy(given: Record<string, unknown>): Promise<void> {
-      if (olderSettings !== null) await updateToOneFour(cluster, { etcdVersion: version, members, ...olderSettings });
+      if (olderSettings !== null) await updateToTwoZero(cluster, { etcdVersion: version, members, ...olderSettings });
       olderSettings = null;
       const outputs = await deployCluster(cluster.localAws, await prepareTestCluster({ ...options, settings: given }));
       // The older stack has no document for the queries of `status`.
       keepEndpoints({ ...cluster, outputs });
       await awaitUpdatedAgents(cluster);
+      await awaitRestartsForList(cluster);
     },
   };
 }
@@ -159,7 +161,7 @@ testInGit('auth waits: it goes on waiting, also for a client that has come back 
   const namesBilling = ({ text }: { readonly text: string }) => text.includes('have no user: billing');
   const waits = async () => (await problemsNow(cluster)).some(namesBilling);
   await old.deployOlder({ users, auth: true });
-  // `status` reads no agent before 1.4.
+  // `status` reads no agent before 2.0.
   await eventually('the report of the older agent', async () =>
     (await cluster.members()).some(({ status }) => status?.problems.some(namesBilling)),
   );

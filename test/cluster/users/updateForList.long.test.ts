@@ -42,7 +42,7 @@ async function update(): Promise<void> {
 test('each member restarts once after the update, and not again for the way back', async () => {
   const starts = await startsOf(cluster);
   await update();
-  await awaitRestartsForList(cluster, starts);
+  await awaitRestartsForList(cluster);
   expect(await mayRead(shop)).toEqual(everywhere);
   await cluster.localAws.deploy(ofTwoZero);
   await awaitUpdatedAgents(cluster);

@@ -1,4 +1,4 @@
-/** Updates a cluster of 1.4 that has declared users and no setting `auth`. The tests build on each other. */
+/** Updates a cluster of 2.0 that has declared users, with auth off. The tests build on each other. */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import type { TlsIdentity } from '../../../agent/clients/http.ts';
 import { deployCluster } from '../../../infra/local/start/deploy.ts';
@@ -7,11 +7,10 @@ import { clientIdentity } from '../support/clientIdentity.ts';
 import { createdCluster, prepareTestCluster, type TestCluster, within } from '../support/cluster.ts';
 import { keepEndpoints } from '../support/commands.ts';
 import { deployAndRollBack } from '../support/failingDeployment.ts';
-import { assemblyOf } from '../support/olderSources.ts';
+import { assemblyOf, lastOfTwoZero } from '../support/olderSources.ts';
 import { itemOf } from '../support/record.ts';
 import { awaitCleanStatus, expectWatchesEnded, isServed, keepWriting, watchEverywhere } from './access.ts';
 
-const lastOfOneFour = 'c501f023';
 const options = { members: 3, etcd, tls: true } as const;
 const users = { app1: { root: true }, shop: { readWrite: ['/shop/'] }, reader: { read: ['/public/'] } };
 
@@ -20,7 +19,7 @@ let shop: TlsIdentity;
 let reader: TlsIdentity;
 
 beforeAll(async () => {
-  const assembly = assemblyOf(lastOfOneFour, { etcdVersion: etcd, members: 3, users });
+  const assembly = assemblyOf(lastOfTwoZero, { etcdVersion: etcd, members: 3, users, auth: false });
   cluster = await createdCluster({ ...options, assembly });
   keepEndpoints(cluster);
   [shop, reader] = [await clientIdentity(cluster, 'shop'), await clientIdentity(cluster, 'reader')];
@@ -41,11 +40,11 @@ test('with true, old watches end and no write is lost, and the rollback locks ou
   const kept = await watchEverywhere(cluster, shop, '/shop/a');
   const expectNoWriteLost = await keepWriting(cluster, shop);
   const readAgents = async () => (await cluster.members()).map(({ status }) => status?.agentVersion).join();
-  const ofOneFour = await readAgents();
+  const ofTwoZero = await readAgents();
   await deployAndRollBack(cluster, (await prepare({ users, auth: true })).assembly, {
     beforeRollback: () => expectWatchesEnded(cluster, '/shop/a', { ended, kept }),
   });
-  await within(600_000, 'the agents of 1.4', async () => (await readAgents()) === ofOneFour);
+  await within(600_000, 'the agents of 2.0', async () => (await readAgents()) === ofTwoZero);
   await awaitCleanStatus(cluster);
   await expectNoWriteLost();
   expect(await isServed(cluster, shop, 'put', '/shop/b', 'b')).toEqual([true, true, true]);
@@ -53,9 +52,9 @@ test('with true, old watches end and no write is lost, and the rollback locks ou
 });
 
 test('once auth is on, the setting is not needed, and removing the last users withdraws them', async () => {
-  await deployCluster(cluster.localAws, await prepare({ users }));
-  await awaitCleanStatus(cluster);
-  await deployCluster(cluster.localAws, await prepare({}));
-  await awaitCleanStatus(cluster);
+  for (const settings of [{ users, auth: true }, { users }, {}]) {
+    await deployCluster(cluster.localAws, await prepare(settings));
+    await awaitCleanStatus(cluster);
+  }
   expect(await isServed(cluster, shop, 'get', '/shop/a')).toEqual([false, false, false]);
 });

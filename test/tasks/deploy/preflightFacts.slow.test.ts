@@ -228,8 +228,8 @@ describe('all refusals come together', () => {
 });
 
 describe('the first deployment of this release', () => {
-  const ofOneThree = { ...properties, RestoresCapacity: 'true' };
-  const wanted = { ...ofOneThree, UpdatesFrom: '1.4', QueryDocument: 'query' };
+  const ofTwoZero = { ...properties, UpdatesFrom: '1.4' };
+  const wanted = { ...properties, UpdatesFrom: '2.0', QueryDocument: 'query' };
   const deployOver = (OldResourceProperties: Record<string, string>) =>
     handler(eventOf('Update', wanted, { OldResourceProperties, PhysicalResourceId: 'm7i.large a b' })).then(
       () => 'accepted',
@@ -238,56 +238,57 @@ describe('the first deployment of this release', () => {
   const inService = (InstanceId: string) => ({ InstanceId, LifecycleState: 'InService' });
   const sent = { Command: { CommandId: 'command' } };
 
-  /** The agent of i-1 has this release, and that of i-2 has 1.4. */
+  /** The agent of i-1 has this release, and that of i-2 has 2.0. */
   const agentsWith = (version: string): Script => ({
     ...update,
     DescribeAutoScalingGroups: groupWith(2, inService('i-1'), inService('i-2')),
     SendCommand: sent,
     GetCommandInvocation({ InstanceId = '' }) {
-      const result = { agentVersion: InstanceId === 'i-1' ? version : '1.4.0+abcdef0' };
+      const result = { agentVersion: InstanceId === 'i-1' ? version : '2.0.0+abcdef0' };
       const reply = { accepted: true, entry: { outcome: { status: 'succeeded', result } } };
       return { Status: 'Success', StandardOutputContent: JSON.stringify(reply) };
     },
   });
-  const ofOldAgent = /older: the agent 1\.3\.0\+0123456 of i-1\. .*deploy all stacks with release 1\.4/;
+  const ofOldAgent = /older: the agent 1\.4\.0\+0123456 of i-1\. .*deploy all stacks with release 2\.0/;
   const denied = awsError('AccessDeniedException');
 
   test.each<[string, string, Script, RegExp]>([
-    ['is accepted by agents of 1.4', '1.4.0+0123456', {}, /^accepted/],
-    ['is accepted by later agents', '1.10.0+0123456', {}, /^accepted/],
-    ['is refused for one older agent', '1.3.0+0123456', {}, ofOldAgent],
-    ['waits for its permission to ask', '1.3.0+0123456', { SendCommand: [...Array(6).fill(denied), sent] }, ofOldAgent],
-    ['does not wait for an instance that stays denied', '1.3.0', { SendCommand: denied }, /^accepted/],
-    ['does not wait for an unknown instance', '1.3.0', { SendCommand: awsError('InvalidInstanceId') }, /^accepted/],
-    ['does not wait for a silent agent', '1.3.0', { GetCommandInvocation: { Status: 'Pending' } }, /^accepted/],
-    ['passes in a rollback', '1.3.0', inStatus('UPDATE_ROLLBACK_IN_PROGRESS'), /^accepted/],
+    ['is accepted by agents of 2.0', '2.0.0+0123456', {}, /^accepted/],
+    ['is accepted by later agents', '10.0.0+0123456', {}, /^accepted/],
+    ['is refused for one older agent', '1.4.0+0123456', {}, ofOldAgent],
+    ['waits for its permission to ask', '1.4.0+0123456', { SendCommand: [...Array(6).fill(denied), sent] }, ofOldAgent],
+    ['does not wait for an instance that stays denied', '1.4.0', { SendCommand: denied }, /^accepted/],
+    ['does not wait for an unknown instance', '1.4.0', { SendCommand: awsError('InvalidInstanceId') }, /^accepted/],
+    ['does not wait for a silent agent', '1.4.0', { GetCommandInvocation: { Status: 'Pending' } }, /^accepted/],
+    ['passes in a rollback', '1.4.0', inStatus('UPDATE_ROLLBACK_IN_PROGRESS'), /^accepted/],
   ])('%s', async (_what, version, script, outcome) => {
     answer({ ...agentsWith(version), ...script });
-    expect(await deployOver(ofOneThree)).toMatch(outcome);
+    expect(await deployOver(ofTwoZero)).toMatch(outcome);
   });
 
   test('asks the agents of a far region too, unless that does not answer', async () => {
     stubVariable('REGIONS', `${home},${second}`);
     const answerWith = (far: object) =>
       answer({
-        ...agentsWith('1.3.0+0123456'),
+        ...agentsWith('1.4.0+0123456'),
         DescribeAutoScalingGroups: (_input: object, region: string) => (region === second ? far : groupWith(0)),
       });
     answerWith(groupWith(1, inService('i-1')));
-    expect(await deployOver(ofOneThree)).toMatch(ofOldAgent);
+    expect(await deployOver(ofTwoZero)).toMatch(ofOldAgent);
     answerWith(awsError('TimeoutError'));
-    expect(await deployOver(ofOneThree)).toBe('accepted');
+    expect(await deployOver(ofTwoZero)).toBe('accepted');
   });
 
-  test('is refused over a stack before 1.3, except in a rollback', async () => {
-    answer(agentsWith('1.4.0'));
-    expect(await deployOver(properties)).toMatch(/older: the stack in eu-west-1\. .*release 1\.4/);
+  test('is refused over a stack before 2.0, except in a rollback', async () => {
+    answer(agentsWith('2.0.0'));
+    const ofOneFour = { ...properties, KeepsCapacity: 'true', RestoresCapacity: 'true' };
+    expect(await deployOver(ofOneFour)).toMatch(/older: the stack in eu-west-1\. .*release 2\.0/);
     answer(inStatus('UPDATE_ROLLBACK_IN_PROGRESS'));
-    expect(await deployOver(properties)).toBe('accepted');
+    expect(await deployOver(ofOneFour)).toBe('accepted');
   });
 
   test('is the only one that asks the agents', async () => {
-    answer(agentsWith('1.3.0'));
+    answer(agentsWith('1.4.0'));
     expect([await deployOver(wanted), changes()]).toEqual(['accepted', []]);
   });
 });

@@ -60,7 +60,7 @@ export function redriveTests(): void {
     ['its parent’s', { parent: { execution: held.execution } }],
   ])('a task changes nothing for an execution that does not send %s redrives', async (_, caller) => {
     await given();
-    await fails(run('stopJoining', {}, caller as object), 'Redriven', 'before 1.4');
+    await fails(run('stopJoining', {}, caller as object), 'Redriven', 'before 2.0');
     expect(changes).toEqual([]);
   });
 }

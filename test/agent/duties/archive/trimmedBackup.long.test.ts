@@ -18,7 +18,7 @@ import { makeArchivedBackup } from '../../../../agent/duties/archive/makeBackup.
 import { hashFileContent } from '../../../../agent/host/checksums.ts';
 import { read, write } from '../../../../infra/local/rehearse/kv.ts';
 import { eventually } from '../../../cluster/support/cluster.ts';
-import { git, lastOfOneFour, sourcesOf } from '../../../cluster/support/olderSources.ts';
+import { git, lastOfTwoZero, sourcesOf } from '../../../cluster/support/olderSources.ts';
 import { ladder } from '../../../etcdVersions.ts';
 import { newFolder } from '../../../folders.ts';
 import { onTestFinished, testIf } from '../../../jest/lifecycle.ts';
@@ -26,11 +26,11 @@ import { ownAddress } from '../../../loopback.ts';
 import { type EtcdServer, startEtcd } from '../../etcdServer.ts';
 import { contextWith } from '../context.ts';
 
-const testInGit = testIf(git('rev-parse', '--verify', '--quiet', lastOfOneFour) !== '');
+const testInGit = testIf(git('rev-parse', '--verify', '--quiet', lastOfTwoZero) !== '');
 const today = join(import.meta.dirname, '../../../..');
 let released: string;
 beforeAll(() => {
-  if (git('rev-parse', '--verify', '--quiet', lastOfOneFour) !== '') released = sourcesOf(lastOfOneFour);
+  if (git('rev-parse', '--verify', '--quiet', lastOfTwoZero) !== '') released = sourcesOf(lastOfTwoZero);
 });
 
 /** Restores as agents and tasks do, with the sources in the working directory. The bucket is the file system. */

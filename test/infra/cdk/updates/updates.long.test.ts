@@ -12,12 +12,7 @@ import type { GivenSettings } from '../../../../infra/cdk/settings/settings.ts';
 import { updateBehaviours, type VitalResource } from '../../../../infra/cdk/settings/updateBehaviours.ts';
 import { EtcdCluster } from '../../../../infra/etcdCluster.ts';
 import { readAssembly, type Template } from '../../../../infra/local/aws/cloudformation/assembly.ts';
-import {
-  lastOfOneFour,
-  lastWithTwoRegions,
-  sourcesOf,
-  synthesizeSources,
-} from '../../../cluster/support/olderSources.ts';
+import { lastOfTwoZero, sourcesOf, synthesizeSources } from '../../../cluster/support/olderSources.ts';
 import { useScriptedAws } from '../../../tasks/scriptedAws.ts';
 import { diffStacks, env, type Loss, listLosses, prepareOwnApp } from '../ownApp.ts';
 import { adopting, inTwoRegions, unusual } from '../synthesized.ts';
@@ -165,9 +160,9 @@ test('the same VPC as a construct has another default zone, which is refused unt
   expect(await judgeWithVpc({ hostedZone })).toMatchObject({ replaced: [], refusal: null });
 });
 
-/** Returns the assembly of an earlier release, whose construct is in this stage. */
-function synthesizeRelease(commit: string, settings: object, stage: string): string {
-  const folder = sourcesOf(commit);
+/** Returns the assembly of 2.0, whose construct is in this stage. */
+function synthesizeRelease(settings: object, stage: string): string {
+  const folder = sourcesOf(lastOfTwoZero);
   if (stage === '') return synthesizeSources(folder, settings);
   const file = join(folder, 'infra/synthesize.ts');
   const inStage = readFileSync(file, 'utf8').replace(
@@ -178,10 +173,7 @@ function synthesizeRelease(commit: string, settings: object, stage: string): str
   return join(synthesizeSources(folder, settings), `assembly-${stage}`);
 }
 
-describe.each([
-  ['1.3 while it is switched off', lastWithTwoRegions],
-  ['1.4', lastOfOneFour],
-])('the update from %s', (_release, commit) => {
+describe('the update from 2.0', () => {
   test.each<[string, object, string]>([
     ['the defaults', {}, ''],
     ['unusual settings', unusual, ''],
@@ -189,20 +181,19 @@ describe.each([
     ['two regions', inTwoRegions, ''],
     ['a load balancer, in a stage', { loadBalancer: true }, 'Production'],
   ])('passes and keeps all vital resources with %s', async (_what, settings, stage) => {
-    const [from, to] = [synthesizeRelease(commit, settings, stage), synthesize(settings, stage)];
+    const [from, to] = [synthesizeRelease(settings, stage), synthesize(settings, stage)];
     expect(await judge(from, to, await create(from))).toEqual({
       replaced: [],
       refusal: null,
       after: expect.anything(),
     });
-    // None holds data. The dashboard's name was a reference to StackDefaults. The statements of both policies have
-    // moved within their roles, and CloudFormation deletes the old policies only after it has updated the others.
-    const mayGo = /^(StackDefaults|Dashboard|SchedulesRoleDefaultPolicy|RecoveryTasksRoleOverflowPolicy)/;
+    // The alarm BootstrapUnfinished has taken its place.
+    const mayGo = /^ClusterBootstrapTimedOut/;
     expect(listLosses(from, to).filter(({ logicalId }) => !mayGo.test(logicalId))).toEqual([]);
   });
 
   test('refuses another stage, unless that keeps the rules', async () => {
-    const from = synthesizeRelease(commit, {}, 'Production');
+    const from = synthesizeRelease({}, 'Production');
     const moveWith = async (props: object) => judge(from, synthesize(props, 'Live'), await create(from));
     expect((await moveWith({})).refusal).toContain('formerStages');
     expect(await moveWith({ formerStages: ['Production'] })).toMatchObject({ replaced: [], refusal: null });

@@ -16,7 +16,7 @@ function describeAgentOf(agentVersion: string) {
   return describeAgent('i-1', { QueryDocumentName: 'query' });
 }
 
-test('an agent from before 1.4 is refused with its release and the page to read', async () => {
-  await expect(describeAgentOf('1.3.0+abcdef0')).rejects.toThrow(/1\.3\.0.*updating\.md#older-releases/);
-  expect(await describeAgentOf('1.4.0+abcdef0')).toEqual({ agentVersion: '1.4.0+abcdef0' });
+test('an agent from before 2.0 is refused with its release and the page to read', async () => {
+  await expect(describeAgentOf('1.4.0+abcdef0')).rejects.toThrow(/1\.4\.0.*updating\.md#older-releases/);
+  expect(await describeAgentOf('2.0.0+abcdef0')).toEqual({ agentVersion: '2.0.0+abcdef0' });
 });
