@@ -120,13 +120,10 @@ export function undelivered({ taskTokens, delivered = [] }: StoredCommand): read
   return taskTokens.filter((token) => !delivered.includes(token));
 }
 
-/** Deletes old files, and the ended queries that agents up to release 1.4 have stored. */
 function prune(folder: string): void {
   const oldest = Date.now() - keptDays * 86_400_000;
   for (const name of listFolder(folder)) {
     const file = join(folder, name);
-    const stored = name.endsWith('.json') ? readJson<StoredCommand>(file) : null;
-    if ((stored !== null && isQuery(stored) && hasEnded(stored)) || statSync(file).mtimeMs < oldest)
-      rmSync(file, { force: true });
+    if (statSync(file).mtimeMs < oldest) rmSync(file, { force: true });
   }
 }

@@ -33,8 +33,10 @@ export interface DataVolume {
   mount(): Promise<void>;
 }
 
-/** systemd-fstab-generator(8) names it after the mount point. The launcher looks for this text in a bundle. */
-/** The launchers of instances up to 1.4 search the bundle for this name, and else tie the agent to the mount. */
+/**
+ * systemd-fstab-generator(8) names it after the mount point. The launchers of instances up to 1.4 search the bundle for
+ * this name, and else tie the agent to the mount.
+ */
 const mountUnit = 'var-lib-etcd.mount';
 /** XFS answers with EIO after a forced shutdown, and with EUCLEAN for damaged metadata. Node has no name for that. */
 const faultCodes = ['EIO', 'EROFS', 'ENXIO', 'ENODEV', 'Unknown system error -117'];

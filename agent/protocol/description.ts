@@ -36,10 +36,6 @@ export interface Description extends PhaseReport {
   readonly node: number;
   /** Revision of the user data that launched this instance (infra/cdk/members/revisions.ts). */
   readonly userDataRevision: number;
-  /** Only the tasks of 1.4 read these three, also after a rollback. */
-  readonly knowsDrills?: true;
-  readonly knowsRevival?: true;
-  readonly knowsGivenUp?: true;
   readonly etcd: {
     readonly pid: number | null;
     readonly version: string | null;
@@ -62,14 +58,14 @@ export interface Description extends PhaseReport {
   /** When the first of its certificates expires, ISO 8601; null: plain HTTP. */
   readonly tls: {
     readonly endsAt: string;
-    /** The whole validity of that certificate. Absent for agents of 1.4. */
-    readonly lifetimeSeconds?: number;
+    /** The whole validity of that certificate. */
+    readonly lifetimeSeconds: number;
     /** DNS names in the server certificate. */
     readonly names: readonly string[];
     /** The number of the cluster's CA certificates that etcd has read at its start. Absent: unknown. */
     readonly trustedCount?: number | undefined;
-    /** What was taken back from clients before etcd started. Absent for agents of 1.4. */
-    readonly takenBack?: TakenBack;
+    /** What was taken back from clients before etcd started. */
+    readonly takenBack: TakenBack;
     /** The number of the last item `revoked#` whose keys etcd refuses on new connections. Absent for agents of 2.0. */
     readonly listedRevocations?: number;
   } | null;

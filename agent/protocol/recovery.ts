@@ -37,7 +37,7 @@ export interface PutKeys extends Readonly<Partial<Record<KeyOutcome, number>>>, 
   /** 0 in a dry run. */
   readonly written: number;
   readonly skipped: number;
-  /** In how many transactions the keys were written. Absent in a dry run, and from agents up to 1.4. */
+  /** In how many transactions the keys were written. Absent in a dry run. */
   readonly transactions?: number;
   /** Only if the option was set, so that the leases of the skipped keys have ended. */
   readonly withLeases?: true;

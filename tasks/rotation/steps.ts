@@ -35,7 +35,7 @@ export const beginRotation: Handler<'beginRotation'> = async (input) => {
   const record =
     before?.token === token && before.restoredAt === undefined ? before : buildFirstRecord(before, groups, begin);
   const { region } = findRotatedGroup(record, groups);
-  // ReplaceUnhealthy, which an earlier release or an interrupted trial of an image has suspended.
+  // ReplaceUnhealthy, which a release before 2.0 or an interrupted trial of an image has suspended.
   const owed = findUnrestoredRotation(before)?.suspended ?? [];
   await resumeProcesses(
     region,

@@ -31,7 +31,7 @@ export async function suspendRebalancing(holder: LockHolder, groups: readonly Gr
   await Promise.all(active.map((region) => suspendProcesses(region, [rebalancing])));
 }
 
-/** In earlier releases, the rotation of a hop has suspended the process. Its restoration must not resume it. Idempotent. */
+/** Before 1.3, the rotation of a hop suspended the process. Its restoration must not resume it. Idempotent. */
 export async function moveSuspensionToLock(holder: LockHolder, rotation: RotationRecord): Promise<void> {
   if (!rotation.suspended.includes(rebalancing)) return;
   await noteSuspension(holder, [rotation.region ?? homeRegion()]);

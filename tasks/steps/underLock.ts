@@ -104,7 +104,7 @@ export const explainFailure: Handler<'explainFailure'> = async ({ failure, halti
   return {
     ...withSilence,
     summary: summarizeHalt(halting, explanation, { lock, lost, ways }),
-    // The definitions, also those of earlier releases, put this after "start MACHINE with".
+    // The definitions, also those of 2.0, put this after "start MACHINE with".
     actions: 'an input that status names',
   };
 };

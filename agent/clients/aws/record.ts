@@ -24,7 +24,7 @@ import { withCode } from '#model/reports/reasons.ts';
 import type { MovesRecord } from '#model/rules/interventions.ts';
 import { relievedForMs } from '#model/rules/leadership.ts';
 import { freed } from '#model/rules/lockRules.ts';
-import { countRecentTakeovers, listTakeoverTimes } from '#model/rules/takeover.ts';
+import { listTakeoverTimes } from '#model/rules/takeover.ts';
 import { queryCertifiedClients } from '#model/security/clientCertificates.ts';
 import { queryRevocations } from '#model/security/revocations.ts';
 import type { AuthRecord, AuthState } from '#model/users/authRecord.ts';
@@ -181,7 +181,7 @@ export function createRecord(aws: Aws, { cluster, table, instanceId }: Identity)
     },
     readDuties: () => get('duties'),
     async noteDuties(): Promise<void> {
-      await put('duties', { member: instanceId, at: timestamp(), notesPresence: true });
+      await put('duties', { member: instanceId, at: timestamp() });
     },
     readPresence: (member: string) => get(`presence#${member}`),
     async writePresence(presence: Omit<Fields<PresenceRecord>, 'at'>): Promise<void> {
@@ -213,12 +213,7 @@ export function createRecord(aws: Aws, { cluster, table, instanceId }: Identity)
       const takenOverAtMs = aws.nowMs();
       const relievedAtMs = { ...selectStillRelieved(before), [from]: takenOverAtMs };
       const takeoverTimesMs = [...listTakeoverTimes(before), takenOverAtMs];
-      const after = {
-        relievedAtMs,
-        takenOverAtMs,
-        takeoverTimesMs,
-        takeovers: countRecentTakeovers(before, takenOverAtMs) + 1,
-      };
+      const after = { relievedAtMs, takenOverAtMs, takeoverTimesMs };
       const names = { '#at': 'takenOverAtMs' };
       if (before?.takenOverAtMs === undefined)
         return put('leadership', after, { text: 'attribute_not_exists(#at)', names });

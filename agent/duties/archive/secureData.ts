@@ -64,7 +64,7 @@ export async function secureData(
       const api = createEtcdAuth(member);
       const etcd = { ...api, readAllUsers: () => readUsersAtOnce(api, target.dataDir, clock) };
       const { enabled } = await etcd.status();
-      // The record of a cluster that has had no members since an earlier release does not know that auth has been on.
+      // The record of a cluster that has had no members since a release before 2.0 does not know that auth has been on.
       if (wasOn || enabled || isAuthInForce(facts, await record.readAccess()))
         await secureRestoredUsers(basics, etcd, settings);
       return 'done';

@@ -54,7 +54,7 @@ export function createHousekeeping(context: AgentContext): Housekeeping {
     await noteForeignVoters(state, context);
   }
 
-  /** An agent of a release without drills would pause its repairs under that lock, after a rollback of the agents. */
+  /** Such a lock pauses no duty, but would stay in the table until the next operation. */
   async function freeLockOfStoppedDrill(lock: LockRecord): Promise<void> {
     if (isLapsedDrill(lock, clock.awsMs() - drillRetriesForMs) && (await record.freeLock(lock)))
       await record.audit({ what: `lock of ${lock.holder} freed`, why: 'the drill no longer renews its lease' });

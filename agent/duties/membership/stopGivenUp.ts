@@ -23,7 +23,7 @@ export async function stopIfGivenUp(context: AgentContext): Promise<boolean> {
   return true;
 }
 
-/** The member still votes if only the APIs of its region have failed, or if an earlier release has let it join again. */
+/** The member still votes if only the APIs of its region have failed, or if it has joined again before 1.4. */
 async function isNeededForQuorum({ identity, etcd, record, clock }: AgentContext): Promise<boolean> {
   const [own] = await etcd.peers([identity.address]);
   if (!own?.healthy) return false;

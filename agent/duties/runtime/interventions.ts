@@ -13,7 +13,6 @@ import {
   isShared,
   type Move,
   selectRecent,
-  toStored,
 } from '#model/rules/interventions.ts';
 import { hasChecks, type StopPurpose, type StopRequest, whyNotStop } from '#model/rules/stopping.ts';
 import { describeError } from '../../host/errors.ts';
@@ -127,7 +126,7 @@ export function createInterventions(
       atMs,
       ...(why !== undefined && { why: shortenText(why, mostWhyBytes) }),
     };
-    note.set(selectRecent([...listOwn(), done], atMs).map(toStored));
+    note.set(selectRecent([...listOwn(), done], atMs));
     withheld.delete(intervention);
     return done;
   }

@@ -14,7 +14,7 @@ export interface Agreements {
   readonly unmarked: readonly Doubt[];
 }
 
-/** Item `agreements`. It is not part of the item `data`, from which agents of earlier releases would drop it. */
+/** Item `agreements`. */
 export interface AgreementsRecord extends Agreements {
   readonly cluster: string;
   readonly item: 'agreements';

@@ -16,7 +16,7 @@ export const repeatedGaps = { count: 2, withinMs: 900_000 } as const;
 /** Before a leader that archives nothing begins yet another archive, which costs a full backup. */
 const pauseMs = { first: 60_000, longest: 300_000 } as const;
 
-/** Returns the gaps within a time before now, the oldest first. Agents of earlier releases record only the last one. */
+/** Returns the gaps within a time before now, the oldest first. An item from before 1.1 has only the last one. */
 export function listGaps(archive: GapFields | null, nowMs: number, withinMs = shownMs): readonly ArchiveGap[] {
   if (archive === null) return [];
   const { id, gapSince, gaps = gapSince === undefined ? [] : [{ next: id, since: gapSince }] } = archive;

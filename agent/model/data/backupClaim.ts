@@ -32,8 +32,7 @@ function isClaimedByOther(facts: ClaimFacts): boolean {
  */
 export function decideClaimStep(facts: ClaimFacts, idleMs: number): 'renew' | 'letLapse' | 'giveWay' {
   const { record, own } = facts;
-  // Agents of earlier releases do not note how far they are.
-  const isBehind = own.bytes <= (record?.running?.bytes ?? Number.POSITIVE_INFINITY);
+  const isBehind = own.bytes <= (record?.running?.bytes ?? 0);
   if (isClaimedByOther(facts) && isBehind) return 'giveWay';
   const patienceMs = Math.min(2 * renewClaimEveryMs + own.bytes / slowBytesPerMs, longestPatienceMs);
   return idleMs <= patienceMs ? 'renew' : 'letLapse';

@@ -12,7 +12,7 @@ export interface BackupRecord {
   readonly last?: LastBackup;
   /** Epoch milliseconds by AWS's clock. Until then a member is making a backup. */
   readonly busyUntilMs: number;
-  /** That backup. Absent with agents of earlier releases. */
+  /** That backup. */
   readonly running?: RunningBackup;
 }
 
@@ -83,7 +83,7 @@ export interface LastBackup extends BackupFile {
   readonly raftIndex: number;
   /** etcd's revision of the data; null for the v2 API. */
   readonly revision: number | null;
-  /** Absent for the v2 API, and in backups of earlier releases. */
+  /** Absent for the v2 API, and in backups from before 1.1. */
   readonly databaseBytes?: number;
   /** Whether the member served the v2 API. */
   readonly v2Api: boolean;

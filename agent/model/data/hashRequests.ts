@@ -5,7 +5,7 @@
 import type { DataHash } from './memberData.ts';
 import { mebibyte } from './volumeSpace.ts';
 
-/** Item `hash-request`. Agents of earlier releases neither write nor answer it. */
+/** Item `hash-request`. */
 export interface HashRequest {
   readonly cluster: string;
   readonly item: 'hash-request';
@@ -14,7 +14,7 @@ export interface HashRequest {
   readonly revision: number;
   /** After this time, the requesting agent no longer waits for the hashes. */
   readonly timeoutMs: number;
-  /** Only this member answers, with `HashKV`. `timeoutMs` is then 0, so that agents of earlier releases do nothing. */
+  /** Only this member answers, with `HashKV`. Agents of 2.0 read this `timeoutMs`, and set the other one to 0. */
   readonly byEtcd?: { readonly memberId: string; readonly timeoutMs: number };
 }
 
@@ -40,7 +40,7 @@ export interface HashAnswer {
 export const hashFileFromBytes = 8 * mebibyte;
 /** From this size on, `HashKV` can stall a member for a second: a volume of type gp3 reads 125 MiB in that time. */
 export const stepAsideFromBytes = 128 * mebibyte;
-/** An agent that is idle for two of its rounds of 5 s is of an earlier release, or does not run. */
+/** An agent that is idle for two of its rounds of 5 s does not run. */
 const begunWithinMs = 12_000;
 
 /**

@@ -120,7 +120,7 @@ interface DataSplit {
   readonly revision: number;
   /** Member ids. */
   readonly between: readonly string[];
-  /** For a recovery, which has no member list. Agents of 1.4 record none. */
+  /** For a recovery, which has no member list. Absent in findings that were stored up to 1.4. */
   readonly names?: readonly string[];
 }
 

@@ -88,7 +88,7 @@ export function compareWithNotes(end: LogEnd | null, { notes, clusterId, archive
   );
   const lost = [
     ...notes.flatMap(({ overdueWrite }) => overdueWrite ?? []),
-    // Agents of earlier releases note only the coverage.
+    // The stored notes of agents before 1.2 have only the coverage.
     ...late.flatMap(({ coverage, atMs }) => getFirstWrite(coverage, atMs) ?? []),
   ].filter((write) => isOwn(write) && write.atMs > sinceMs && lacksEntry(end, write));
   const untilMs = Math.max(sinceMs, ...[...late, ...lost].map(({ atMs }) => atMs));

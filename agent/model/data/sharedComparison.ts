@@ -2,7 +2,7 @@
 import { hashTimeoutMs } from './hashRequests.ts';
 import { type DataHash, type DataVerdict, listDiffering } from './memberData.ts';
 
-/** Item `comparison`. Times are epoch milliseconds by AWS's clock. Agents of earlier releases ignore it. */
+/** Item `comparison`. Times are epoch milliseconds by AWS's clock. */
 export interface ComparisonRecord {
   readonly cluster: string;
   readonly item: 'comparison';

@@ -5,9 +5,8 @@
  *     endpoint-N.CLUSTER.ZONE   A    one healthy voter
  *     _owner.NAME               TXT  the marker: NAME belongs to this cluster
  *
- * Each name has a marker of its own, which is created in the same batch: an operator may have created the name before,
- * and agents of 1.0 remove other values from the cluster's marker. In several regions, each name has one set for each
- * region, with latency routing. Pure.
+ * Each name has a marker of its own, which is created in the same batch: an operator may have created the name before.
+ * In several regions, each name has one set for each region, with latency routing. Pure.
  */
 
 import { clusterDomain, type DnsFacts, ownerText, type RecordSet, selectMembersWithRecords } from './dnsRecords.ts';

@@ -5,7 +5,6 @@
  *     "etcd-appliance cluster=NAME"                         every cluster with that name
  *     "etcd-appliance cluster=NAME home=REGION since=TIME"  only the one in that home region, after its takeover
  *
- * Agents and stacks of earlier releases accept only the first value, so they leave the names alone after a takeover.
  * The latest request wins: a clone can take the names from an earlier clone, which does not take them back. Pure.
  */
 import { classifyName, type DnsFacts, ownerText, type RecordSet } from './dnsRecords.ts';

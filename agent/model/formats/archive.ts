@@ -32,10 +32,10 @@ export interface ArchiveRecord {
   readonly quietRevision?: number;
   /**
    * ISO 8601. Until this archive has a backup, the writes since then cannot be restored. Absent if no gap precedes it, and
-   * with agents of earlier releases.
+   * in items from before 1.1.
    */
   readonly gapSince?: string;
-  /** The last gaps, the oldest first. Absent if there are none, and with agents of earlier releases. */
+  /** The last gaps, the oldest first. Absent if there are none, and in items from before 1.1. */
   readonly gaps?: readonly ArchiveGap[];
   /** Absent before the first comparison of the members' data. */
   readonly checkpoint?: Checkpoint;

@@ -1,7 +1,6 @@
 /**
  * Marks the backups of a member whose data was found to differ from that of the majority. A mark is an object in the
- * bucket, so that it outlives the table and is copied with the backups. Its key says all that a restore needs, and
- * matches no key that an earlier release reads. Pure.
+ * bucket, so that it outlives the table and is copied with the backups. Its key says all that a restore needs. Pure.
  */
 import type { ArchivedBackupKey } from './archive.ts';
 

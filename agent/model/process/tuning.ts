@@ -105,7 +105,7 @@ function withHttpUrl(tuned: readonly string[], args: readonly string[]): string[
 export function isTunedAs(args: readonly string[], version: string, tuning: EtcdTuning): boolean {
   const leaseCheckpoints = tuning.leaseCheckpoints === true || hasCheckpoints(args);
   const wanted = withTuning(args, version, { ...tuning, leaseCheckpoints });
-  // Agents of earlier releases start etcd 3.7 without this gate, which has no effect there.
+  // An agent before 1.1 can have started a running etcd 3.7 without this gate, which has no effect there.
   const comparable = (line: readonly string[]) => line.toSorted().join(' ').replace(',LeaseCheckpointPersist=true', '');
   return comparable(args) === comparable(wanted);
 }

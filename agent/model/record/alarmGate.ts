@@ -21,7 +21,7 @@ export interface AlarmHalt {
   readonly alarms: readonly string[];
   /** ISO 8601 */
   readonly at: string;
-  /** The upgrade had changed nothing yet. Earlier releases do not note that. */
+  /** The upgrade had changed nothing yet. Absent in locks from before 1.3. */
   readonly isUntouched?: true;
 }
 

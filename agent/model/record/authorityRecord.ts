@@ -49,11 +49,11 @@ export interface ClientCertificateRecord {
   readonly trusts: readonly string[];
   /** ISO 8601 */
   readonly notAfter: string;
-  /** ISO 8601. Absent in the records of earlier releases. */
+  /** ISO 8601. Absent in records from before 1.1. */
   readonly issuedAt?: string;
   /** True if the certificate has no common name. */
   readonly gateway?: boolean;
-  /** SHA-256 of its public key (SubjectPublicKeyInfo as DER), hex. Absent in the records of earlier releases. */
+  /** SHA-256 of its public key (SubjectPublicKeyInfo as DER), hex. Absent in records from before 2.0. */
   readonly keyHash?: string;
   /** Serial of the certificate whose key it has kept, if the client has named that. */
   readonly renews?: string;
@@ -85,7 +85,7 @@ export interface ClientDismissal {
   readonly dismissedSerial: string;
   /**
    * The client's name. Auth never waits for it again, or its requests to the signer could keep auth off. Absent in the
-   * dismissals of earlier releases, which promised that auth waits again after a later certificate.
+   * dismissals from before 1.1, which promised that auth waits again after a later certificate.
    */
   readonly lastingFor?: string;
 }

@@ -57,13 +57,13 @@ export interface ClusterSettings extends AgentSettings, LaterSettings {
   /** The cluster's regions, the home region first. */
   readonly regions: readonly RegionOfCluster[];
   readonly hostedZone: { readonly id: string; readonly name: string };
-  /** Earlier releases omit this field and the next. */
+  /** Items from before 1.3 lack this field and the next. */
   readonly zoneOwner?: ZoneOwner;
   /** Paths of the construct's `formerStages`, and last that of its stage. The first one decides logical ids. */
   readonly stages?: readonly string[];
   /** ISO 8601: when `restoreFrom.takeOverNames` was first deployed (dns/ownership.ts). Absent: it is not set. */
   readonly takeoverRequestedAt?: string;
-  /** Validity of the certificates that the signer issues. Earlier releases omit it. */
+  /** Validity of the certificates that the signer issues. Absent in items from before 1.1. */
   readonly certificateDays?: number;
   /** Region with a copy of the archive; `none`: there is no copy. */
   readonly copyRegion: string;

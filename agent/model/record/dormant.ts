@@ -18,7 +18,7 @@ export interface DormantRecord {
   readonly notLoaded?: number;
   /** ISO 8601. From then on, the data in the bucket is older than the cluster's. */
   readonly resumedAt?: string;
-  /** Names of etcd's alarms at that time. Absent: an earlier agent has started the cluster. */
+  /** Names of etcd's alarms at that time. Absent: an agent before 1.1 has started the cluster. */
   readonly alarms?: readonly string[];
   /** What the instance with the claim has not achieved when it restored the data; absent: nothing. */
   readonly shortfalls?: readonly Problem[];
@@ -70,7 +70,7 @@ export interface StoredData {
   readonly clearsCorrupt?: true;
   /** Key of a damaged object of the archive. The writes that only the archive had from there on are lost. */
   readonly damagedObject?: string;
-  /** End of the log of the last member. Absent for other data, and with agents of earlier releases. */
+  /** End of the log of the last member. Absent for other data, and in items from before 1.1. */
   readonly end?: DataEnd;
   /**
    * Members whose disks may have later writes, because the last member had no quorum. Their instances are kept. No
@@ -85,7 +85,7 @@ export interface StoredData {
   readonly loss?: { readonly writes: number; readonly text: string };
   /** ISO 8601, for a recovery of the newest state: no record shows whether it has all writes after this time. */
   readonly unknownSince?: string;
-  /** Why this state may never have existed. Only earlier releases record it here, and not in `warnings`. */
+  /** Why this state may never have existed. Only items from before 1.1 have it here, and not in `warnings`. */
   readonly doubt?: string;
 }
 

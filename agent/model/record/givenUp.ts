@@ -2,7 +2,7 @@
 
 /**
  * Item `given-up`. It is not part of `settings`, which each deployment writes again, also with the former regions. Only
- * the input `addRegion` of MultiregionMigration removes a region from it. Agents of earlier releases do not read it.
+ * the input `addRegion` of MultiregionMigration removes a region from it.
  */
 export interface GivenUpRecord {
   readonly cluster: string;

@@ -165,7 +165,7 @@ export interface AuthorityItems {
   [name: `named#${string}#gateway`]: ClientCertificateRecord;
   /** The operator's note that a client is gone. Written by the signer. */
   [name: `named#${string}#dismissed`]: ClientDismissal;
-  /** Until when the items by name include the certificates of earlier releases. Written by the signer. */
+  /** Until when the items by name include the certificates of release 1.0. Written by the signer. */
   'named#': IndexComplete;
   /** Client certificates that an operator has revoked, with the hashes of their keys. Written by the signer. */
   [number: `revoked#${string}`]: RevocationRecord;

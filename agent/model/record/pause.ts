@@ -24,7 +24,7 @@ export type PauseItemName = 'pause' | `pause#${string}`;
 
 /**
  * Items `pause` and `pause#INSTANCE`. An operator can write them by hand, so no field has a certain type. The first
- * agent that reads such an item completes it, and writes the audit entry. Agents of earlier releases ignore them.
+ * agent that reads such an item completes it, and writes the audit entry.
  */
 export interface PauseRecord extends Partial<Record<keyof Pause, unknown>> {
   /** Only by hand: the duration from now on. 0 ends the pause. */

@@ -307,8 +307,6 @@ export interface DutiesRecord {
   readonly member: string;
   /** ISO 8601 */
   readonly at: string;
-  /** Only agents of 1.4 read it: without it, they wait minutes before a takeover. */
-  readonly notesPresence?: true;
 }
 
 /**
@@ -322,8 +320,6 @@ export interface LeadershipRecord {
   readonly relievedAtMs: Readonly<Record<string, number>>;
   /** When a follower last claimed a takeover, in epoch milliseconds. The next claim is conditional on it. */
   readonly takenOverAtMs?: number;
-  /** The number of takeovers in the ten minutes until then. */
-  readonly takeovers?: number;
-  /** The times of the last takeovers, oldest first. A takeover by an agent of an earlier release drops them. */
+  /** The times of the last takeovers, oldest first. */
   readonly takeoverTimesMs?: readonly number[];
 }

@@ -12,7 +12,7 @@ export const conditionText: Readonly<Record<Condition, string>> = {
   unknown: 'in an unknown state',
 };
 
-/** Returns whether a diagnosis says more than the health check. Agents of earlier releases make none. */
+/** Returns whether a diagnosis says more than the health check. */
 export function isTelling(diagnosis: Diagnosis | undefined): diagnosis is Diagnosis {
   return diagnosis !== undefined && diagnosis.condition !== 'serving' && diagnosis.condition !== 'unknown';
 }

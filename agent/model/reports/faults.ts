@@ -7,7 +7,7 @@ import type { Heading } from './headings.ts';
 /** An internal machine ends its cause with this and the ARN of its parent. The parent leaves both out. */
 export const parentAdvice = '. A redrive of this step changes nothing: continue with ';
 
-/** The cause of a halt begins with a summary. This follows it, and then the text that earlier releases had alone. */
+/** The cause of a halt begins with a summary. This follows it, and then the whole text. */
 export const detailsMark = ' Details: ';
 
 /** How a state machine handles a fault: retry, or stop and report. */

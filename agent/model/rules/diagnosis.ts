@@ -17,7 +17,7 @@ export interface Diagnosis {
   readonly isLoaded?: true;
   /**
    * It has loaded its data, is idle, and has not answered since its start. From 3.0 on, that is all that a restarted
-   * etcd shows without a leader (embed/serve.go waits for `ReadyNotify`). Absent in agents before 1.4.
+   * etcd shows without a leader (embed/serve.go waits for `ReadyNotify`).
    */
   readonly awaitsLeader?: true;
   /** With the cause `connections`. */

@@ -32,19 +32,8 @@ export interface DoneIntervention {
 
 /** An entry of the agent's file. */
 export interface StoredIntervention extends DoneIntervention {
-  /** The true kind, if `intervention` is only a similar one. */
+  /** Only from agents of 2.0: the true kind, if `intervention` is a similar one. */
   readonly exactly?: Intervention;
-}
-
-/** An agent of 1.4 reads the file after a rollback, and fails on a kind that it does not know. */
-const similarInOneFour: Partial<Record<Intervention, Intervention>> = {
-  unreachedLeader: 'betterLeader',
-  fenced: 'recovery',
-};
-
-export function toStored(done: DoneIntervention): StoredIntervention {
-  const similar = similarInOneFour[done.intervention];
-  return similar === undefined ? done : { ...done, intervention: similar, exactly: done.intervention };
 }
 
 export function fromStored({ exactly, ...done }: StoredIntervention): DoneIntervention {

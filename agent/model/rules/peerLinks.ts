@@ -20,7 +20,7 @@ export function parseConnectedPeers(page: string): readonly string[] | null {
 export interface PeerReport {
   /** The voters with which its etcd had no connection within the last seconds, while it served. Absent: none, or unknown. */
   readonly unconnectedPeers?: readonly string[] | undefined;
-  /** The peer ports of the voters, and its own. One without an entry is unknown. Absent with agents of 1.4. */
+  /** The peer ports of the voters, and its own. One without an entry is unknown. Absent: no member list yet. */
   readonly peerPorts?: Readonly<Record<string, PortState>> | undefined;
 }
 

@@ -17,7 +17,7 @@ export function describeShortfalls({
 }: Pick<DormantRecord, 'data' | 'shortfalls'>): readonly string[] {
   const { loss, damagedObject, doubt = [], warnings = [] } = data;
   const damaged = `${damagedObject} is damaged, so the writes that only the archive had from there on are lost`;
-  // Earlier releases record only the object.
+  // An item from before 1.1 has only the object.
   const lost = loss?.text ?? (damagedObject === undefined ? [] : damaged);
   return shortfalls.map(({ text }) => text).concat(lost, doubt, warnings);
 }

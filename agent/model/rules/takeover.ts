@@ -111,8 +111,7 @@ export function countRecentTakeovers(leadership: LeadershipRecord | null, nowMs:
 
 /** Returns the times of the last takeovers, of all agents and for all causes, as far as their brake counts them. */
 export function listTakeoverTimes(leadership: LeadershipRecord | null): readonly number[] {
-  const { takeovers = 0, takenOverAtMs = 0, takeoverTimesMs } = leadership ?? {};
-  return (takeoverTimesMs ?? Array<number>(takeovers).fill(takenOverAtMs)).slice(-takeoversUntilHourly);
+  return (leadership?.takeoverTimesMs ?? []).slice(-takeoversUntilHourly);
 }
 
 /** Returns whether this member is among the first to take over, or only after them; null: it must not lead. */

@@ -14,7 +14,7 @@ const isSame = (a: TakenBack, b: TakenBack) => a.withdrawals === b.withdrawals &
 
 /** What the agent notes of a start of etcd. */
 export interface AccessOfStart {
-  /** An agent of 1.4 writes none, so its successor restarts that member. */
+  /** Absent if an agent of 1.4 or earlier has started that etcd, which counts as a start before all withdrawals. */
   readonly takenBack?: TakenBack;
   /** Whether etcd has the flag for the list of revoked certificates. Absent for agents of 2.0. */
   readonly readsList?: boolean;

@@ -73,7 +73,7 @@ export function isOwnUser(
 ): boolean {
   if (administrators.includes(user)) return false;
   const isNoted = () => noted !== undefined && getNotedByUser(noted).has(user);
-  // Of an earlier release or another cluster. A client gains nothing by a forged mark: such a user loses rights.
+  // Of a release before 2.0, or of another cluster. A client gains nothing by a forged mark: such a user loses rights.
   if (!hasName(created, user)) return isMarked && !isNoted();
   // With auth on, the operator may have used the name of a deleted user again.
   return isMarked || distrust === 'wasOff' || isNoted();

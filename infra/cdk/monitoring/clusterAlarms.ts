@@ -220,7 +220,7 @@ function rows({ cluster, members, auth }: Settings): readonly Row[] {
       id: 'MemberCrashLooping',
       problem: `etcd exits repeatedly, or has crashed ${crashesThatAlarm} times in a day on all members together`,
       heading: 'member-crash-looping',
-      // Each agent reports once a minute, so the sum is that of the members. Those of earlier releases send no crashes.
+      // Each agent reports once a minute, so the sum is that of the members.
       metric: calculate('etcd crashes repeatedly', `looping >= 1 OR crashes >= ${crashesThatAlarm}`, {
         looping: of('CrashLooping', 'Maximum'),
         crashes: of('RecentEtcdCrashes', 'Sum'),

@@ -22,14 +22,7 @@ export async function requestClientCertificate(
   client: Omit<JudgedClient, 'askedBy'>,
   caller: Caller = {},
 ): Promise<ClientCertificateAnswer> {
-  const { renews, ...request } = { ...client, askedBy: await callerArn(caller) };
-  try {
-    return await invoke(signer, { clientCertificate: { ...request, renews } }, caller);
-  } catch (error) {
-    // A timer renews with this command also before the stack is updated. That signer has revoked nothing.
-    if (renews === undefined || !(error as Error).message.includes('has an unknown field')) throw error;
-    return invoke(signer, { clientCertificate: request }, caller);
-  }
+  return invoke(signer, { clientCertificate: { ...client, askedBy: await callerArn(caller) } }, caller);
 }
 
 /**

@@ -43,7 +43,7 @@ export function createBackupProgress(
   };
 }
 
-/** Returns null before a member packs its data, and for an agent of an earlier release. */
+/** Returns null before a member packs its data. */
 function describeProgress(
   record: BackupRecord | null,
   atMs: number,

@@ -134,8 +134,6 @@ export interface TakenBackFacts extends TakenBack {
   /** The revoked certificates that have not expired. */
   readonly revokedCount: number;
   readonly hasSeparateHttpPort: boolean;
-  /** How the `agentVersion` of the deployed release ends. */
-  readonly deployedAgent: string;
 }
 
 /** The running state of an operation. Times are in ISO 8601. */

@@ -37,7 +37,7 @@ export interface HopReport {
 export interface Failure {
   readonly error: string;
   readonly cause: string;
-  /** Where it has halted, and why, in a few words. Absent in a refusal, and with a stack of an earlier release. */
+  /** Where it has halted, and why, in a few words. Absent in a refusal. */
   readonly finding?: string;
   /** Null if the failure does not concern a single member. */
   readonly member: string | null;

@@ -43,8 +43,8 @@ export function prepareUpdate(database: DatabaseSync): void {
         ...preflight,
         properties: { ...properties, UpdatesFrom: oldestUpdatable },
       });
-      // Stacks before 1.1 can have neither property, and then lack this resource. Its creation would reset the capacity, which an
-      // operation may have changed.
+      // Stacks before 1.1 can have neither property, and then lack this resource. Its creation would reset the
+      // capacity, which an operation may have changed.
       if (properties.UpdatesFrom === undefined && properties.KeepsCapacity === undefined)
         resources.put(`${stackName}/GroupCapacity`, {
           stackName,

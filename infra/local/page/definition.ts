@@ -62,7 +62,7 @@ export function listUsualStates({ StartAt, States }: Definition): readonly strin
   return [...reached, ...inner.flatMap(listUsualStates)];
 }
 
-/** Returns the label of a Choice's default edge (workflows/states/choices.ts). Earlier releases have no such comment. */
+/** Returns the label of a Choice's default edge (workflows/states/choices.ts). Executions before 1.1 have none. */
 export function defaultLabel({ Comment = '', Choices = [] }: StateDefinition): string {
   const [only, ...others] = Choices;
   const isYesOrNo =

@@ -30,7 +30,7 @@ export interface IssuedClient {
   readonly trusts: readonly string[];
   /** ISO 8601 */
   readonly notAfter: string;
-  /** ISO 8601. Absent in the records of earlier releases. */
+  /** ISO 8601. Absent in records from before 1.1. */
   readonly issuedAt?: string;
 }
 

@@ -2,7 +2,7 @@
 import { clientPort, httpPort } from '#model/dns/addresses.ts';
 import { hasSeparateHttpPort } from '#model/process/flags.ts';
 import { type AdoptionRecord, writesOldNames } from '#model/record/adoption.ts';
-import type { ClusterSettings, ZoneOwner } from '#model/record/clusterSettings.ts';
+import type { ClusterSettings } from '#model/record/clusterSettings.ts';
 import type { BootstrapRecord, TransportRecord } from '#model/record/record.ts';
 import { besidePort, clusterTransport } from '#model/security/transport.ts';
 import type { AdoptionSettings } from './adoptionDeployment.ts';
@@ -74,23 +74,16 @@ function isListed(entry: number, list = ''): boolean {
   return list.split(',').includes(String(entry));
 }
 
-/** Returns undefined if it is unknown. Of an earlier release, only the template shows it. */
-function findZoneOwner({ old, settings }: AddressFacts): ZoneOwner | undefined {
-  if (settings.zoneOwner !== undefined || old.HostedZoneId === undefined) return settings.zoneOwner;
-  return old.HostedZoneId === settings.hostedZone.id ? 'operator' : 'stack';
-}
-
 /** With an id, the template has no zone. CloudFormation then applies the deletion policy of the previous template. */
 function whyZoneIsDropped(facts: AddressFacts): string | null {
   const { id, name } = facts.settings.hostedZone;
-  if (facts.wanted.HostedZoneId !== id || findZoneOwner(facts) !== 'stack') return null;
+  if (facts.wanted.HostedZoneId !== id || facts.settings.zoneOwner !== 'stack') return null;
   return `this deployment would delete the hosted zone ${id}, which hostedZone.id names, because it belongs to the stack: first deploy with "hostedZone": {"name": "${name}", "retain": true}, and then add the id (${zoneSteps})`;
 }
 
-function findZone(facts: AddressFacts): Ending | null {
-  const { wanted, settings } = facts;
+function findZone({ wanted, settings }: AddressFacts): Ending | null {
   const { id, name } = settings.hostedZone;
-  const wasNamedById = findZoneOwner(facts) === 'operator';
+  const wasNamedById = settings.zoneOwner === 'operator';
   const kept = JSON.stringify({ name, ...(wasNamedById && { id }) });
   const remedy = `set etcd-appliance.hostedZone to ${kept}${wasNamedById ? '' : `, which can become your own zone (${zoneSteps})`}`;
   if (wanted.HostedZoneName !== name) {

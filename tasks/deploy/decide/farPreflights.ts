@@ -3,7 +3,7 @@
 type Properties = Readonly<Record<string, string>>;
 
 /**
- * Returns the name of the property for a far region. Earlier releases read `Other`, also in a rollback.
+ * Returns the name of the property for a far region. The function of 2.0 reads `Other`, also in a rollback.
  * @param index among the far regions
  */
 export function getFarProperty(index: number): string {

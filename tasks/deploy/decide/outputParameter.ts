@@ -1,4 +1,4 @@
-/** SSM parameter with the value of an output, in the region of its stack. Stacks have these since 1.1. */
+/** SSM parameter with the value of an output, in the region of its stack. */
 export function outputParameter(cluster: string, output: string): string {
   return `/etcd-appliance/${cluster}/outputs/${output}`;
 }

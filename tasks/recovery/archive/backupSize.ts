@@ -5,7 +5,7 @@ import { readDatabaseBytes } from '../../../agent/host/packedSize.ts';
 import { openObject } from '../../aws/objects.ts';
 
 /**
- * Returns the least size of the data. Backups of earlier releases and copies of members do not record the size of their
+ * Returns the least size of the data. Backups from before 1.1 and copies of members do not record the size of their
  * database, and etcd's free pages compress to nearly nothing.
  * @param bucket default: the cluster's bucket
  */

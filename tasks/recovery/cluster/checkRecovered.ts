@@ -43,7 +43,7 @@ export const handler: Handler<'checkRecovered'> = async (input) => {
 
 /**
  * Returns the alarms and shortfalls of the new cluster. The record is enough if it lists no alarm. Otherwise the agents
- * are queried: an alarm can have ended since, and the agent of an earlier release records none.
+ * are queried: an alarm can have ended since, and an item from before 1.1 lists none.
  * @returns null if no member answers now
  */
 async function readNewCluster(dormant: DormantRecord, execution: string) {

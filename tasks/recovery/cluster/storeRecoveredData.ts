@@ -103,7 +103,7 @@ async function withSurvivor(record: RecoveringRecord): Promise<RecoveringRecord>
 async function reportCompleteness(data: StoredData): Promise<Pick<RecoveryReport, 'to' | 'completeness'>> {
   const { completeUntil } = getCompleteness(data);
   if (completeUntil !== undefined) return { to: completeUntil };
-  // Of a member's data that an earlier release has stored, only this much is certain.
+  // Of a member's data that a release before 2.0 has stored, only this much is certain.
   const createdAt = parseSnapshotUrl(data.member) === null ? (await readBootstrap())?.createdAt : undefined;
   return { to: createdAt ?? data.storedAt, completeness: 'unknown' };
 }
@@ -297,7 +297,7 @@ function createNoDataError(notLoaded: readonly string[]): Error {
 
 function reuseStartData(data: StoredData): StoredData {
   const { raisesRevisionsTo: _, damagedObject: _object, loss: _loss, unknownSince: _since, end: _end, ...kept } = data;
-  // An agent of an earlier release can have started with data that was not compared.
+  // An agent of 2.0 can have started with data that was not compared.
   const { unchecked: _unchecked, ...chosen } = kept;
   return { ...chosen, ...getCompleteness(data) };
 }

@@ -30,7 +30,7 @@ export async function requireSilentRegion(region: string): Promise<void> {
 
 /**
  * Returns why the old cluster could take writes beside the new one; null if it cannot. No confirmation overrides that.
- * A region that was given up earlier counts too: agents of earlier releases can have joined from there since.
+ * A region that was given up earlier counts too: agents before 1.4 can have joined from there since.
  * @param reports of the instances in the other regions
  */
 export async function whyOldClusterMayContinue(

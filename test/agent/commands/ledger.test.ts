@@ -98,21 +98,3 @@ test('a query for which a task waits outlasts its agent', () => {
       .sort(),
   ).toEqual(['one', 'two']);
 });
-
-test('of the files of release 1.4, only ended queries without a task token are deleted early', () => {
-  const folder = newFolder();
-  const files = [
-    ['ended', 'describe', done, []],
-    ['running', 'describe', { status: 'running' }, []],
-    ['awaited', 'describe', done, ['one']],
-    ['changed', 'putKeys', done, []],
-  ] as const;
-  for (const [id, command, outcome, taskTokens] of files) {
-    const stored = { entry: { id, command, outcome }, envelope: { id, command, input: {} }, taskTokens };
-    writeFileSync(join(folder, `${hash('sha256', id)}.json`), JSON.stringify(stored));
-  }
-  const ledger = openLedger(folder);
-  expect(files.map(([id]) => ledger.find(id) !== null)).toEqual([false, true, true, true]);
-  ledger.finish('running', done);
-  expect(openLedger(folder).unfinished()).toMatchObject([{ entry: { id: 'awaited' } }]);
-});

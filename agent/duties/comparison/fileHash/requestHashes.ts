@@ -110,7 +110,7 @@ export async function requestEtcdHash(
     timeoutMs: getTimeoutMs(access, limits),
   };
   const byEtcd = { memberId: answerer.memberId, timeoutMs: request.timeoutMs };
-  await access.record.writeHashRequest({ ...request, timeoutMs: 0, byEtcd });
+  await access.record.writeHashRequest({ ...request, byEtcd });
   const outcome = await awaitOutcome(access, request, answerer);
   return outcome === null ? 'unanswered' : toHash(outcome);
 }

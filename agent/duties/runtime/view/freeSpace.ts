@@ -10,7 +10,7 @@ export interface VolumeAccess extends Pick<AgentBasics, 'identity' | 'layout' | 
 
 /**
  * Returns the free bytes, and the longest time since they were measured.
- * @returns null if they are unknown, as for foreign members and agents of earlier releases
+ * @returns null if they are unknown, as for foreign members
  */
 export async function readFreeSpace(
   { identity, layout, clock, record }: VolumeAccess,

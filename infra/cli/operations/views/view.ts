@@ -17,7 +17,7 @@ export interface EndContext extends Context {
   readonly events: readonly HistoryEvent[];
 }
 
-/** The stack can be of an earlier release, whose outputs lack the optional fields. */
+/** The stack can be of 2.0, whose outputs lack the fields that were added since. */
 export interface View<Planned = unknown, Reported = unknown> {
   /** Returns a line for standard error, if the fields that a pipe gets could be misread. */
   explain?(output: Reported): string | null;

@@ -73,7 +73,7 @@ export function listCompletions(facts: StatusFacts): readonly WayOut[] {
   return listIncomplete(facts).map(buildCompletion);
 }
 
-/** A recovery or an abandoned change leaves the groups as they are, and agents of earlier releases can join again. */
+/** A recovery or an abandoned change leaves the groups as they are, and agents before 1.4 can have joined again. */
 function listIncomplete(facts: StatusFacts): readonly GivenUpRegion[] {
   const { givenUp = [], lock } = facts;
   if (lock?.holder !== undefined || assessCluster(facts).serves !== 'yes') return [];

@@ -21,15 +21,11 @@ export function findOpenAccess(facts: Facts, others: readonly Problem[]): readon
   if (takenBack === undefined) return [];
   const isExplained = others.some((one) => ['auth-waits', 'users-not-applied'].includes(one.heading));
   const secure = listRunning(facts.group).filter(({ tls }) => tls !== null);
-  // The agents of 1.4 neither end watches nor report a restart, so nothing is due unless they are being updated.
-  const ending = secure.filter(
-    ({ tls, agentVersion }) => tls?.takenBack !== undefined || !agentVersion.endsWith(takenBack.deployedAgent),
-  );
   return [
     ...(takenBack.revokedCount === 0 ? [] : describeAccepting(facts, takenBack.revocations)),
-    ...(isExplained ? [] : describeUnapplied(facts, ending)),
-    ...describeWaiting(facts, ending),
-    ...describeUnrestarted(ending, 'withdrawals', takenBack),
+    ...(isExplained ? [] : describeUnapplied(facts, secure)),
+    ...describeWaiting(facts, secure),
+    ...describeUnrestarted(secure, 'withdrawals', takenBack),
     ...describeUnrestarted(secure, 'revocations', takenBack),
   ].map((text) => ({ text, heading }));
 }
@@ -51,7 +47,7 @@ export function listAccepting(facts: Facts, revocations: number): readonly Descr
 
 /** Returns how many revocations a member is known to enforce. An agent of 2.0 reports those before etcd's start. */
 export function countListed({ tls }: Description): number {
-  return tls?.listedRevocations ?? tls?.takenBack?.revocations ?? 0;
+  return tls?.listedRevocations ?? tls?.takenBack.revocations ?? 0;
 }
 
 function whyIgnoresList(agent: Description, facts: Facts): string | null {

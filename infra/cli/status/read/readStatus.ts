@@ -198,7 +198,6 @@ async function readTakenBackFacts(settings: ClusterSettings): Promise<Pick<Statu
     ...(waiting && { waiting: { users: waiting, untilMs: nextAtMs } }),
     revokedCount: selectUnexpired(listRevoked(revocations), Date.now()).length,
     hasSeparateHttpPort: hasSeparateHttpPort(settings.flags),
-    deployedAgent: settings.agentSha256.slice(0, 7),
   };
   return { takenBack };
 }

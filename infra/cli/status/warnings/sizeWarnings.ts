@@ -22,7 +22,7 @@ export function warnOfSize({ backupSizes, at }: StatusFacts): readonly Warning[]
 }
 
 function warnOfUntestableBackup(backup: BackupSizes): readonly Warning[] {
-  // All of a backup of an earlier release would count as log.
+  // All of a backup from before 1.1 would count as log.
   if (backup.databaseBytes === undefined) return [];
   const size = sizeOfBackup(backup);
   const neededBytes = Math.max(estimateMemoryToRestore(size), estimateStorageToRestore(size));

@@ -9,7 +9,7 @@ const anything = (...actions: string[]): Statement => ({ actions, resources: ['*
  */
 const policies: Readonly<Record<string, readonly Statement[]>> = {
   AmazonSSMManagedEC2InstanceDefaultPolicy: [anything('ssm:GetDocument')],
-  // Stacks of earlier releases have it.
+  // The stacks in folders from before 1.1 have it.
   AmazonSSMManagedInstanceCore: [anything('ssm:GetDocument', 'ssm:GetParameter', 'ssm:GetParameters')],
   AWSLambdaBasicExecutionRole: [anything('logs:CreateLogGroup', 'logs:CreateLogStream', 'logs:PutLogEvents')],
   AWSLambdaVPCAccessExecutionRole: [anything('logs:CreateLogGroup', 'logs:CreateLogStream', 'logs:PutLogEvents')],

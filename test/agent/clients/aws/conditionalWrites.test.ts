@@ -39,7 +39,7 @@ test('one of two followers takes over, also the next time and after a slow leade
     const before = await b.readLeadership();
     expect([await b.claimTakeover(before, 'i-a'), await c.claimTakeover(before, 'i-a')]).toEqual([true, false]);
     await b.relieve('i-b');
-    expect(await c.readLeadership()).toMatchObject({ takeovers });
+    expect((await c.readLeadership())?.takeoverTimesMs).toHaveLength(takeovers);
   }
   expect((await c.relievedMembers()).toSorted()).toEqual(['i-a', 'i-b']);
 });

@@ -81,10 +81,10 @@ async function follower() {
 
 type World = Awaited<ReturnType<typeof follower>>['world'];
 
-/** @param bytes how far the other member is; absent: its agent is of an earlier release */
-function claimForOther(world: World, bytes?: number): void {
-  const running = bytes !== undefined && { running: { member: 'i-2', at: now(), bytes } };
-  world.backup = partly({ token: 500, last: old, busyUntilMs: Date.now() + 30_000, ...running });
+/** @param bytes how far the other member is */
+function claimForOther(world: World, bytes: number): void {
+  const running = { member: 'i-2', at: now(), bytes };
+  world.backup = partly({ token: 500, last: old, busyUntilMs: Date.now() + 30_000, running });
 }
 
 test('the claim lasts through a slow end of the upload, but not for ever', async () => {
@@ -99,11 +99,11 @@ test('the claim lasts through a slow end of the upload, but not for ever', async
   expect(world.backup).toMatchObject({ last: { member: 'i-1' }, busyUntilMs: 0 });
 });
 
-test.each([0, undefined])('a complete backup counts although another member has the claim (%s)', async (bytes) => {
+test('a complete backup counts although another member has the claim', async () => {
   const { world, round } = await follower();
   world.atEnd = async () => {
     await pass(900);
-    claimForOther(world, bytes);
+    claimForOther(world, 0);
     await pass(10);
   };
   await round();
@@ -142,7 +142,6 @@ test.each<[string, (world: World) => unknown, number]>([
   ['stops if a newer one is requested', (world) => Object.assign(world, { request: { at: now() } }), 0],
   ['stops if another one is complete', (world) => Object.assign(world.backup, { last: { ...old, at: now() } }), 0],
   ['stops if another one is further', (world) => claimForOther(world, 5e6), 0],
-  ['stops for an agent of an earlier release', (world) => claimForOther(world), 0],
   ['continues if another one has only begun', (world) => claimForOther(world, 100), 1],
   ['continues while the record rejects its renewals', (world) => outage(world), 1],
 ])('a routine backup %s', async (_, change, descriptions) => {

@@ -166,7 +166,7 @@ test.each([
 });
 
 test.each<[string, HashOutcome | null, object]>([
-  ['is of an earlier release', null, {}],
+  ['does not run', null, {}],
   ['cannot read the file', { state: 'failed', reason: 'damaged' }, {}],
   ['hangs', { state: 'reading' }, {}],
   ['has answered an earlier request', hashed(7), { requestedAt: earlier }],

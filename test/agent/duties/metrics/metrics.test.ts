@@ -225,7 +225,12 @@ test('the lifetime of the certificates is reported in seconds, also if the disk 
   description = {
     ...description,
     member: null,
-    tls: { endsAt: '1970-01-01T00:11:00Z', lifetimeSeconds: 240, names: [] },
+    tls: {
+      endsAt: '1970-01-01T00:11:00Z',
+      lifetimeSeconds: 240,
+      names: [],
+      takenBack: { withdrawals: 0, revocations: 0 },
+    },
   };
   await start().publish();
   expect(last()).toMatchObject({ CertificateLifeLeft: 60, CertificateLifeLeftPercent: 25, IsLeader: 0 });

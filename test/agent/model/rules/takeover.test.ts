@@ -33,8 +33,7 @@ test('takeovers back off after the second, but never end', () => {
 
 test('takeovers are forgotten after minutes without one', () => {
   const leadership = partly<Parameters<typeof countRecentTakeovers>[0] & {}>({
-    takeovers: 3,
-    takenOverAtMs: 1_000_000,
+    takeoverTimesMs: Array(3).fill(1_000_000),
   });
   expect([1_060_000, 2_000_000].map((nowMs) => countRecentTakeovers(leadership, nowMs))).toEqual([3, 0]);
   expect(countRecentTakeovers(null, 0)).toBe(0);
@@ -107,6 +106,6 @@ const minuteMs = 60_000;
 
 test('takeovers that are nine minutes apart do not add up', () => {
   const takeoverTimesMs = [0, 9, 18, 27].map((minutes) => minutes * minuteMs);
-  const leadership = { takeoverTimesMs, takeovers: 4, takenOverAtMs: 27 * minuteMs };
+  const leadership = { takeoverTimesMs, takenOverAtMs: 27 * minuteMs };
   expect(countRecentTakeovers(partly(leadership), 36 * minuteMs)).toBe(1);
 });

@@ -22,6 +22,6 @@ test.each([1, 3])('a hundred revocations in two minutes restart each of %i membe
   await sleep(60_000);
   expect((await readTls()).map((tls) => tls?.listedRevocations)).toEqual(Array(members).fill(count));
   await sleep(540_000);
-  expect((await readTls()).map((tls) => tls?.takenBack?.revocations)).toEqual(Array(members).fill(count));
+  expect((await readTls()).map((tls) => tls?.takenBack.revocations)).toEqual(Array(members).fill(count));
   expect(Math.max(...(await startedSince(cluster, starts)))).toBeLessThanOrEqual(2);
 });

@@ -16,7 +16,11 @@ interface Running extends Partial<Omit<AddressFacts, 'settings' | 'wanted'>> {
 /** Judges a change of a cluster without TLS, whose stack has the zone Z1. */
 function judge(running: Running, change: AddressProperties): readonly string[] {
   const old = { HostedZoneName: 'etcd.internal', HostedZoneId: '', ...running.old };
-  const settings = { hostedZone: { id: 'Z1', name: 'etcd.internal' }, ...running.settings };
+  const settings = {
+    hostedZone: { id: 'Z1', name: 'etcd.internal' },
+    zoneOwner: 'stack' as const,
+    ...running.settings,
+  };
   const items = { bootstrap: { members: [] }, transport: null, adoption: null };
   return listAddressRefusals({ ...items, ...running, settings, old, wanted: { ...old, ...change } });
 }
@@ -38,7 +42,6 @@ test.each<[string, Running, AddressProperties]>([
   ['a repetition of that after a failure', { old: { HostedZoneName: 'company.internal' } }, {}],
   ['another zone of the same name', {}, { HostedZoneId: 'Z2' }],
   ["a new zone instead of the operator's", { settings: { zoneOwner: 'operator' } }, {}],
-  ['the same after an earlier release', { old: { HostedZoneId: 'Z1' } }, { HostedZoneId: '' }],
   ['https before the migration', { old: { Tls: 'false' } }, { Tls: 'true' }],
   ['http after the migration', { ...migrateTo('tls'), old: { Tls: 'true' } }, { Tls: 'false' }],
   ['no load balancer', balanced, { LoadBalancer: 'false' }],
@@ -80,7 +83,7 @@ test.each<[string, Running, AddressProperties]>([
   ['https during the migration', { ...migrateTo('both'), old: { Tls: 'false' } }, { Tls: 'true' }],
   ['https after the migration', { ...migrateTo('tls'), old: { Tls: 'false' } }, { Tls: 'true' }],
   ['an outdated tls that stays', { ...migrateTo('tls'), old: { Tls: 'false' } }, {}],
-  ['an outdated tls after an earlier release', migrateTo('tls'), { Tls: 'false', ClientPorts: '2379' }],
+  ['an outdated tls', migrateTo('tls'), { Tls: 'false', ClientPorts: '2379' }],
   ['a template that is silent about the load balancer', balanced, {}],
   ['closing a port that never served', twoPorts, { ClientPorts: '2379' }],
   ['closing that of a cluster that was adopted with TLS', adoptWithTlsSince('the adoption'), { ClientPorts: '2379' }],

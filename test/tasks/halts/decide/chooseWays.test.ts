@@ -43,11 +43,7 @@ function halt(hop: string, members: string, changes: Changes = {}): HaltFacts & 
     const one = surveyOf(name, { version: state === 'o' || state === 'f' ? from : to, lists });
     const crashes = state === 'c' || state === 'f';
     const answersReads = !crashes && members.replace(/[^on]/g, '').length > members.length / 2;
-    Object.assign(
-      one.survey?.description ?? {},
-      { answersReads, knowsRevival: true },
-      crashes && { phase: 'crashLooping', member: null },
-    );
+    Object.assign(one.survey?.description ?? {}, { answersReads }, crashes && { phase: 'crashLooping', member: null });
     return one;
   });
   const begun = { token: 3, execution: holder, from, to, current: { from, to }, beganAt: 'then', done: [] };

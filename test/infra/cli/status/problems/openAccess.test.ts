@@ -12,10 +12,9 @@ const settled = {
   exceedsSettings: false,
   revokedCount: 1,
   hasSeparateHttpPort: false,
-  deployedAgent: 'abc',
 };
-const startedAfter = (takenBack?: typeof current) => ({
-  tls: { endsAt: '2100', names: [], ...(takenBack && { takenBack }) },
+const startedAfter = (takenBack: typeof current) => ({
+  tls: { endsAt: '2100', lifetimeSeconds: 60, names: [], takenBack },
 });
 const running = (version: string) => ({ etcd: { ...agent(1).etcd, version } });
 
@@ -38,7 +37,7 @@ test('nothing is open once all members have restarted', () => expect(textsOf({})
 test.each([
   [{ ...current, withdrawals: 1 }, [/watches.*: i-00000003$/]],
   [{ ...current, revocations: 0 }, [/new connections.*: i-00000003$/, /open connections.*: i-00000003$/]],
-  [undefined, [/new connections/, /watches/, /open connections/]],
+  [{ withdrawals: 0, revocations: 0 }, [/new connections/, /watches/, /open connections/]],
 ])('a member that started after %j still serves what was taken back', (takenBack, patterns) => {
   expect(textsOf({}, startedAfter(takenBack))).toEqual(patterns.map((pattern) => expect.stringMatching(pattern)));
 });
@@ -76,16 +75,8 @@ test('a withdrawal by hand that waits for its round is open, with its users and 
   expect(text).not.toContain('\u001b');
 });
 
-test('a deployment that the agents have not applied is open, unless they stay agents of 1.4', () => {
-  const facts = { withdrawals: 0, revocations: 0, exceedsSettings: true };
-  const ofOneFour = (agentVersion: string) => textsOf(facts, {}, { ...startedAfter(), agentVersion });
-  expect([textsOf(facts), ofOneFour('1.4.0+old'), ofOneFour('1.4.0+abc')].map(({ length }) => length)).toEqual([
-    1, 1, 0,
-  ]);
-});
-
-test('after a rollback to the agents of 1.4, an earlier withdrawal is not open for ever', () => {
-  expect(textsOf({ revocations: 0 }, {}, { ...startedAfter(), agentVersion: '1.4.0+abc' })).toEqual([]);
+test('a deployment that the agents have not applied is open', () => {
+  expect(textsOf({ withdrawals: 0, revocations: 0, exceedsSettings: true })).toHaveLength(1);
 });
 
 test.each<[Partial<Description>, boolean, boolean]>([

@@ -6,6 +6,7 @@ import { outcomeText } from '../../../../../infra/cli/shared/form.ts';
 import type { InstanceFacts } from '../../../../../infra/cli/status/facts.ts';
 import { describeRegion } from '../../../../../infra/cli/status/print/regionView.ts';
 import { judgeRegion } from '../../../../../infra/cli/status/verdict/regionStatus.ts';
+import { partly } from '../../../../partly.ts';
 import { agent, healthy, instance, leader } from '../healthy.ts';
 
 /** The cluster has the voters 1, 2 and 3. Those that are not given are in other regions. */
@@ -43,8 +44,8 @@ test('members without a leader do not show that the cluster is down, unless the 
 test('it names a leader in another region, and the certificate that expires first', () => {
   const [early, late] = ['2026-01-02T02:00:00.000Z', '2026-01-05T00:00:00.000Z'];
   const status = judge(
-    reporting(2, { tls: { endsAt: late, names: [] } }),
-    reporting(3, { tls: { endsAt: early, names: [] } }),
+    reporting(2, { tls: partly({ endsAt: late, names: [] }) }),
+    reporting(3, { tls: partly({ endsAt: early, names: [] }) }),
   );
   expect(status.certificatesExpireAt).toBe(early);
   expect(status.text).toMatch(new RegExp(`${late}.*${early}.*${leader}, in another region.* 24 h.*${early}`));
