@@ -39,7 +39,7 @@ export function createDefragmentation(context: AgentContext): Defragmentation {
   const latest = new Map<string, { readonly atMs: number; readonly dataBytes: number | null }>();
 
   async function readDatabase(state: ClusterState, member: KnownMember) {
-    const { id: memberId, name, foreign } = member;
+    const { id: memberId, name, foreign, isLearner, peerPorts, unconnectedPeers } = member;
     const peer = findPeer(state.peers, member);
     const configured = (tuning.current() ?? state.settings).quotaMiB * mebibyte;
     const quota = (peer && (await etcdQuotaBytes(peer.address, callTimeoutMs))) || configured;
@@ -52,6 +52,9 @@ export function createDefragmentation(context: AgentContext): Defragmentation {
       name,
       healthy: peer?.healthy ?? false,
       isLeader: memberId === state.leaderId,
+      ...(isLearner && { isLearner }),
+      peerPorts,
+      unconnectedPeers,
       database: (await client?.database(quota).catch(fallBackTo(null))) ?? null,
       sinceDefragmentedMs: clock.monotonicMs() - atMs,
       ...(dataBytes !== null && { defragmentedDataBytes: dataBytes }),

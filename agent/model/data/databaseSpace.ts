@@ -5,7 +5,7 @@
 
 import type { DatabaseSize } from '../reports/metrics.ts';
 import type { Problem } from '../reports/problems.ts';
-import { quorum } from '../rules/membership.ts';
+import { assessMembers, canPause, type ViewedMember } from '../rules/memberSafety.ts';
 import { hasSpace, type MemberDatabase, whyNoSpaceToDefragment, wouldHaveSpace } from './fragmentation.ts';
 import { describeOversize, isFilledByData, judgeOversize, type Oversize, withoutHeldPages } from './oversize.ts';
 
@@ -72,12 +72,15 @@ export function decideSpaceStep(facts: SpaceFacts): SpaceStep | null {
   if (orphaned.length > 0)
     return { action: 'disarm', alarms: orphaned, says: 'disarming the alarm of a member that was removed' };
   if (standing.length === 0) return null;
-  const known = members.flatMap(({ healthy, database }) => (healthy && database !== null ? [database] : []));
+  const known = members.flatMap(({ memberId, healthy, database }) =>
+    healthy && database ? { memberId, database } : [],
+  );
   const strangers = members.filter(
     ({ foreign, memberId }) => foreign && standing.some((alarm) => alarm.memberId === memberId),
   );
   const isKnown = known.length === members.length || silentForMs >= silentAllowedMs;
-  if (!isKnown || known.length < quorum(members.length) || !known.every(hasSpace)) return decideHowToFreeSpace(facts);
+  const isQuorum = assessMembers(view(members)).couldBeQuorum(({ id }) => known.some((one) => one.memberId === id));
+  if (!isKnown || !isQuorum || !known.every(({ database }) => hasSpace(database))) return decideHowToFreeSpace(facts);
   if (sinceDisarmedMs >= betweenDisarmsMs)
     return { action: 'disarm', alarms: standing, says: 'every database has room again: disarming the alarm' };
   if (strangers.length > 0) return waitForForeignMembers(strangers);
@@ -85,6 +88,9 @@ export function decideSpaceStep(facts: SpaceFacts): SpaceStep | null {
     `the database filled up again within ${betweenDisarmsMs / 60_000} minutes: find the client that fills it`,
   );
 }
+
+const view = (members: readonly MemberDatabase[]): readonly ViewedMember[] =>
+  members.map((member) => ({ isLearner: false, ...member, id: member.memberId }));
 
 /** A foreign member can have a lower quota than this cluster. It raises the alarm again after each disarming. */
 function waitForForeignMembers(members: readonly MemberDatabase[]): SpaceStep {
@@ -161,8 +167,7 @@ function isDataTheCause(full: readonly FullMember[], members: readonly MemberDat
 
 function planDefragmentation(next: FullMember, { members, paused }: SpaceFacts, done: string): SpaceStep {
   // A defragmentation blocks its member.
-  const others = members.filter(({ healthy, memberId }) => healthy && memberId !== next.memberId);
-  const silent = others.length >= quorum(members.length) ? undefined : members.find(({ healthy }) => !healthy);
+  const silent = canPause(next.memberId, view(members)) ? undefined : members.find(({ healthy }) => !healthy);
   const reason =
     paused ??
     whyNoSpaceForCopy(next) ??

@@ -4,14 +4,16 @@
  */
 import type { AgentSettings } from '../record/clusterSettings.ts';
 import type { DatabaseSize } from '../reports/metrics.ts';
+import type { PeerReport } from '../rules/peerLinks.ts';
 import { formatMebibytes, mebibyte } from './volumeSpace.ts';
 
-export interface MemberDatabase {
+export interface MemberDatabase extends PeerReport {
   readonly memberId: string;
   /** Empty if the member has not started. */
   readonly name: string;
   readonly healthy: boolean;
   readonly isLeader: boolean;
+  readonly isLearner?: boolean;
   readonly database: DatabaseSize | null;
   /** Milliseconds since this agent last defragmented it; infinite: never. */
   readonly sinceDefragmentedMs: number;

@@ -1,5 +1,6 @@
 /** Decides whether a hop can be rolled back, and how. The plan and the advice after a halt both ask here. Pure. */
 
+import { assess } from '#model/rules/assessment.ts';
 import { whyNoWayBack } from '#model/versions/hops.ts';
 import { isOlderMinor } from '#model/versions/versions.ts';
 import { healthProblems, listedNames, type MemberReport } from '../../cluster/decide/memberReports.ts';
@@ -61,9 +62,19 @@ export function listMembersToRevive(hop: Releases, reports: readonly MemberRepor
     !isOlderMinor(from, to) ||
     running.some((report) => getRelease(report) === from || report.description?.answersReads);
   const alive = [...crashing, ...running];
-  // Crashing members return no member list. Half can be enough, since the surplus instance of a replacement may not vote.
-  const canHaveQuorum = 2 * alive.length >= Math.max(size, reports.length) && !alive.some(reportsPermanentLoss);
+  const canHaveQuorum = couldBeQuorum(alive, Math.max(size, reports.length)) && !alive.some(reportsPermanentLoss);
   return isVersionKnown && canHaveQuorum ? crashing.map(({ instanceId }) => instanceId) : [];
+}
+
+/**
+ * Crashing members return no member list, so the instances stand for the voters. An even number of them has the surplus
+ * instance of a replacement, which may not vote.
+ */
+function couldBeQuorum(alive: readonly MemberReport[], instances: number): boolean {
+  const members = alive.map(({ instanceId }) => ({ id: instanceId, state: 'down' as const }));
+  const length = instances % 2 === 0 ? instances - 1 : instances;
+  const voters = Array.from({ length }, (_, at) => members[at] ?? { id: `other member ${at}` });
+  return assess({ members, lists: [voters] }).couldBeQuorum(({ state }) => state === 'down');
 }
 
 /** While etcd returns no member list, its agent judges by an earlier one, which can have a replaced instance. */

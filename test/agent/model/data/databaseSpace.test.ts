@@ -135,6 +135,18 @@ describe('at the quota', () => {
       defragment('c'),
     ],
     [
+      'a learner does not count for that quorum',
+      {
+        members: [
+          ...free.members.slice(0, 2),
+          stored('c', 30, 20, down),
+          stored('d', 30, 20),
+          stored('e', 30, 20, { isLearner: true }),
+        ],
+      },
+      wait(/^defragmentation waits: i-c does not answer$/),
+    ],
+    [
       'no member is defragmented during an operation',
       { ...free, paused: 'x holds the lock' },
       wait(/^defragmentation waits: x holds the lock$/),
