@@ -14,6 +14,8 @@ import { readActiveRegions } from './record.ts';
 import { regions } from './regions.ts';
 import { findInRegions, perMemberRegion } from './silentRegion.ts';
 
+export type { Instance };
+
 /** An instance of the cluster that is not terminated. */
 export interface ClusterInstance {
   readonly instanceId: string;

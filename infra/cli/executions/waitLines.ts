@@ -1,6 +1,7 @@
 /** Shows what a long step waits for. The history of an execution has no event during it, so this queries the agents. */
 
 import { read, readLock, readSettings } from '../../../tasks/aws/record.ts';
+import { readRegionGroup } from '../../../tasks/cluster/readInstances.ts';
 import { getMachineName, isOwnStep } from '../../../tasks/executions/decide/executionNames.ts';
 import { awaitsBackup, isBakeState, isPauseState } from '../../../workflows/states/stateNames.ts';
 import { type Outputs, output } from '../shared/outputs.ts';
@@ -9,7 +10,6 @@ import { clockText } from '../shared/text.ts';
 import type { OperationWait } from '../status/facts.ts';
 import { describeAgent } from '../status/read/describeAgent.ts';
 import { findOperationWait, getDrainedInstance } from '../status/read/operationWait.ts';
-import { groupFacts } from '../status/read/readAws.ts';
 import { describeBakeTime } from './activity.ts';
 
 export type ShownWait = Pick<OperationWait, 'text' | 'isBlocked'>;
@@ -68,7 +68,7 @@ export async function readWaitOf(execution: string, outputs: Outputs): Promise<S
   if (lock.bake) return { text: `${describeBakeTime(lock.bake)}, until ${lock.bake.endsAt}`, isBlocked: false };
   const regions = (await readSettings())?.regions?.map(({ region }) => region) ?? [process.env.AWS_REGION ?? ''];
   process.env.REGIONS = regions.join();
-  const groups = await Promise.all(regions.map((region) => groupFacts(region, output(outputs, 'GroupName'))));
+  const groups = await Promise.all(regions.map((region) => readRegionGroup(region, output(outputs, 'GroupName'))));
   const drained = getDrainedInstance(await read('membership'), Date.now());
   const instances = groups
     .flatMap((group) => group.instances)

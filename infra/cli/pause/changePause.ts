@@ -5,12 +5,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { beginPause, describeForAudit, type PauseRequest, type ScopedPause } from '#model/record/pause.ts';
 import { hasEnded } from '../../../tasks/aws/executions.ts';
 import { audit, putPause, readActiveRegions, readLock, readSettings } from '../../../tasks/aws/record.ts';
+import { readRegionGroup } from '../../../tasks/cluster/readInstances.ts';
 import { readPauses } from '../../../tasks/cluster/readPauses.ts';
 import { callerArn } from '../clientCertificate/ask.ts';
 import { refusal } from '../shared/options.ts';
 import { type Outputs, output, useForTasks } from '../shared/outputs.ts';
 import { describeAgent } from '../status/read/describeAgent.ts';
-import { groupFacts } from '../status/read/readAws.ts';
 import type { PauseChange } from './text.ts';
 
 interface Request extends Omit<PauseRequest, 'who'> {
@@ -68,7 +68,9 @@ async function listInstances(outputs: Outputs): Promise<{ instances: string[]; u
   const settings = await readSettings().catch(adviseOnRecord);
   process.env.REGIONS = (settings?.regions?.map(({ region }) => region) ?? [process.env.AWS_REGION ?? '']).join();
   const regions = await readActiveRegions().catch(adviseOnRecord);
-  const groups = await Promise.allSettled(regions.map((region) => groupFacts(region, output(outputs, 'GroupName'))));
+  const groups = await Promise.allSettled(
+    regions.map((region) => readRegionGroup(region, output(outputs, 'GroupName'))),
+  );
   return {
     instances: groups
       .flatMap((group) => (group.status === 'fulfilled' ? group.value.instances : []))

@@ -12,13 +12,15 @@ import type { BootstrapRecord, LockRecord, RegionChangeRecord, UpgradeRecord } f
 import type { Problem } from '#model/reports/problems.ts';
 import type { CertifiedClient } from '#model/security/clientCertificates.ts';
 import type { TakenBack } from '#model/security/takenBack.ts';
-import type { Description } from '../../../agent/protocol.ts';
 import type { HaltedOperation, Silence } from '../../../tasks/advice/decide/wayOut.ts';
 import type { AlarmStates } from '../../../tasks/cluster/decide/alarmStates.ts';
-import type { RecordedMembers, SilentPlace } from '../../../tasks/cluster/decide/clusterPicture.ts';
+import type { RecordedMembers } from '../../../tasks/cluster/decide/clusterPicture.ts';
+import type { GroupFacts, InstanceFacts, UnreadPlace } from '../../../tasks/cluster/decide/instanceFacts.ts';
 import type { ListedRegion } from '../../../tasks/cluster/decide/regionStacks.ts';
 import type { Layout } from '../../../tasks/regions/tasks.ts';
 import type { ClusterAlarm } from '../shared/clusterAlarm.ts';
+
+export type { GroupFacts, InstanceFacts };
 
 export interface StatusFacts {
   readonly cluster: string;
@@ -42,7 +44,7 @@ export interface StatusFacts {
    */
   readonly regions?: readonly { readonly region: string; readonly members: number }[] | 'unknown';
   /** Regions that do not answer. Without their Auto Scaling, the desired capacity there is unknown. */
-  readonly silent: readonly (SilentPlace & { readonly reason: string })[];
+  readonly silent: readonly UnreadPlace[];
   /** The regions whose EC2 could not be read. Absent: none. */
   readonly withoutEc2?: readonly string[];
   /** Absent if the instances show all members, or DynamoDB does not answer. */
@@ -170,35 +172,6 @@ export interface Warning {
   readonly text: string;
   /** Path and anchor in the manual. */
   readonly page: string;
-}
-
-export interface GroupFacts {
-  readonly name: string;
-  readonly desired: number;
-  readonly instances: readonly InstanceFacts[];
-  readonly suspended: readonly { readonly process: string; readonly reason: string }[];
-}
-
-export interface InstanceFacts {
-  readonly instanceId: string;
-  readonly zone: string;
-  /** Lifecycle state in Auto Scaling: `InService`, `Terminating:Wait`, ... `Detached`: the group does not list it. */
-  readonly lifecycleState: string;
-  /** Set if the group has marked it as unhealthy. */
-  readonly isUnhealthy?: true;
-  /** State in EC2: `running`, `stopped`, ... Absent if EC2 does not answer, or does not list it. */
-  readonly state?: string;
-  /** ISO 8601. Absent unless it is stopped, and EC2 reports since when. */
-  readonly stoppedAt?: string;
-  readonly address: string | null;
-  /** Set if the group lists it as terminating, and EC2 has released its address. */
-  readonly isTerminated?: true;
-  /** Report of the agent. Null if it could not be reached. */
-  readonly agent: Description | null;
-  /** Why the agent could not be reached. */
-  readonly unreachable: string | null;
-  /** Set if Systems Manager of its region did not answer. */
-  readonly isRegionSilent?: true;
 }
 
 export interface DnsStatus {

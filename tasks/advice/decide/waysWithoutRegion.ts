@@ -116,6 +116,12 @@ export function buildWaitForRegions(regions: readonly string[]): WayOut {
   return buildWait(`wait for ${regions.join(' and ')}, which changes nothing, and check again`);
 }
 
+/** Returns the only way while these groups cannot be read, and none of them can be given up. Every operation needs them. */
+export function buildWaitForGroups(silent: SeenCluster['silent']): WayOut {
+  if (silent.some(({ isRefused }) => isRefused)) return buildWait('check again once each group can be read');
+  return buildWaitForRegions(silent.map(({ region }) => region));
+}
+
 /** Returns the ways for regions that do not answer. Waiting is the first one, since the others have no rollback. */
 export function listWaysOfSilence(seen: SeenCluster, silence: Silence): readonly WayOut[] {
   return [buildWaitForRegions(silence.regions), ...listWaysWithoutWaiting(seen, silence)];

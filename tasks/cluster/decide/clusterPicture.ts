@@ -21,8 +21,6 @@ export interface SeenInstance {
   readonly instanceId: string;
   /** Empty: unknown. */
   readonly zone: string;
-  /** Absent: that of its zone. */
-  readonly region?: string;
   /** In Auto Scaling. `Detached`: the group does not list it. */
   readonly lifecycleState?: string;
   /** State in EC2. Absent: unknown. */
@@ -170,7 +168,7 @@ function toMemberList(names: readonly string[]): MemberList {
 function observeInstance(instance: SeenInstance, seen: SeenCluster): Member {
   const { instanceId: id, agent } = instance;
   const zone = instance.zone || agent?.zone || seen.recorded?.zones[id] || null;
-  const region = instance.region ?? regionOfZone(zone ?? '');
+  const region = regionOfZone(zone ?? '');
   const place = { id, zone, region };
   if (agent !== null) return { ...place, state: observeAgent(agent) };
   if (instance.isTerminated || instance.state === 'shutting-down' || instance.state === 'terminated')
@@ -234,7 +232,7 @@ function guessVoters(seen: SeenCluster): readonly Member[] {
   });
   const unlisted = (regions === 'unknown' ? [] : regions)
     .filter(({ region }) => silent.some((one) => one.region === region))
-    .filter(({ region }) => group.instances.every((one) => (one.region ?? regionOfZone(one.zone)) !== region))
+    .filter(({ region }) => group.instances.every((one) => regionOfZone(one.zone) !== region))
     .flatMap(({ region, members }) =>
       Array.from({ length: members }, () => ({ region, state: 'unknown' as const, isBeyondReach: true })),
     );

@@ -11,7 +11,12 @@ import {
   type WayOut,
 } from '../../advice/decide/wayOut.ts';
 import { listWaysFromSwitchOff, listWaysToRecovery } from '../../advice/decide/waysToQuorum.ts';
-import { buildWaitForRegions, isRecoveryRefused, listWaysOfSilence } from '../../advice/decide/waysWithoutRegion.ts';
+import {
+  buildWaitForGroups,
+  buildWaitForRegions,
+  isRecoveryRefused,
+  listWaysOfSilence,
+} from '../../advice/decide/waysWithoutRegion.ts';
 import { assessCluster, isSwitchedOff, type SeenCluster, toSeenCluster } from '../../cluster/decide/clusterPicture.ts';
 import { listWaysOfRecovery, planRecoveryAgain } from '../../recovery/decide/waysOfRecovery.ts';
 import { isUnfinished } from '../../regions/decide/regionChange.ts';
@@ -58,6 +63,12 @@ function listWaysOfHolder(facts: HaltFacts, seen: SeenCluster): readonly WayOut[
   const { judgeRecovery, voters } = assessCluster(seen);
   // A recovery cannot stop the voters that it does not reach, and would leave two clusters.
   const safe = judgeRecovery() === 'unsafe' ? own.filter(({ kind }) => kind !== 'recover') : own;
+  // A recovery needs each group too.
+  if (seen.silent.length > 0)
+    return [
+      buildWaitForGroups(seen.silent),
+      ...safe.filter(({ kind }) => kind !== 'recover' || purpose === 'RecoverCluster'),
+    ];
   const toRecovery = listWaysToRecovery(seen);
   // A recovery stops the members itself.
   if (purpose === 'RecoverCluster' || toRecovery.length === 0) return safe;

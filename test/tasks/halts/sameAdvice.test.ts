@@ -1,6 +1,7 @@
-/** A halt and `status` each read AWS and the agents themselves. For the same world, they advise the same. */
+/** A halt and `status` advise the same for the same world, whichever calls fail. */
 import { expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
+import type { CallFailure } from '#model/reports/failedCalls.ts';
 import type { Description } from '../../../agent/protocol.ts';
 import { findWaysOut } from '../../../infra/cli/status/problems/haltedOperation.ts';
 import { readStatus } from '../../../infra/cli/status/read/readStatus.ts';
@@ -37,11 +38,21 @@ type Host = (typeof hostStates)[keyof typeof hostStates] & {
 interface World {
   readonly layout: readonly number[];
   readonly hosts: readonly Host[];
-  /** The services that fail in each region. */
-  readonly failing: readonly (readonly string[])[];
+  /** For each region, the name of the error of each service that fails. */
+  readonly failing: readonly Readonly<Record<string, string>>[];
 }
 
-const outages = [[], [], [], ['autoscaling'], ['ssm'], ['ec2', 'ssm'], ['autoscaling', 'ec2', 'ssm']];
+const errorNames: Record<CallFailure, string> = {
+  unreachable: 'TimeoutError',
+  throttled: 'Throttling',
+  denied: 'AccessDenied',
+  noCredentials: 'ExpiredToken',
+  other: 'ValidationError',
+};
+const errors = fc.oneof(fc.constant(errorNames.unreachable), fc.constantFrom(...Object.values(errorNames)));
+const outages = fc
+  .constantFrom([], [], [], ['autoscaling'], ['ec2'], ['ssm'], ['ec2', 'ssm'], ['autoscaling', 'ec2', 'ssm'])
+  .chain((services) => fc.record(Object.fromEntries(services.map((service) => [service, errors]))));
 const states = fc.constantFrom(hostStates.running, hostStates.running, ...Object.values(hostStates));
 
 /** An instance never changes its region, so each layout has its own ids. */
@@ -56,7 +67,9 @@ const worlds: fc.Arbitrary<World> = fc.constantFrom([3], [5], [2, 1], [3, 2], [1
       zone: `${region}${'abc'[at % 3]}`,
     })),
   );
-  const failing = layout.map((_, at) => fc.constantFrom<readonly string[]>(...(at === 0 ? [[]] : outages)));
+  const failing = layout.map((_, at) =>
+    at === 0 ? fc.oneof({ arbitrary: fc.constant({}), weight: 3 }, outages) : outages,
+  );
   return fc.record({ layout: fc.constant(layout), hosts: fc.tuple(...hosts), failing: fc.tuple(...failing) });
 });
 
@@ -67,7 +80,7 @@ const withUnseenQuorum: World = {
     const region = regionNames[at] ?? '';
     return { ...state, number: at + 1, instanceId: `i-1110${at + 1}`, region, zone: `${region}${'abc'[at]}` };
   }),
-  failing: [[], ['ec2', 'ssm'], ['ec2', 'ssm']],
+  failing: [{}, ...Array(2).fill({ ec2: errorNames.unreachable, ssm: errorNames.unreachable })],
 };
 
 function findLeader({ hosts }: World): Host | undefined {
@@ -104,7 +117,8 @@ function script(world: World, lock: object): void {
     (input: Input, region: string) => {
       const at = regions.findIndex((one) => one.region === region);
       const there = hosts.filter((host) => host.region === region);
-      return failing[at]?.includes(service) ? awsError('TimeoutError') : respond(there, input, layout[at] ?? 0);
+      const error = failing[at]?.[service];
+      return error === undefined ? respond(there, input, layout[at] ?? 0) : awsError(error);
     };
   type Filtered = { Filters: { Name: string; Values: string[] }[] };
   const isListed = ({ ec2 }: Host, { Filters }: Filtered): boolean =>
@@ -172,7 +186,8 @@ test('the ways agree, name a way without a quorum, and never recover a cluster t
     expect(selectRecoveries(withFreeLock)).toEqual(selectRecoveries(ofHalt));
     const { serves } = describeService(halted);
     if (serves !== true) expect(withFreeLock).not.toEqual([]);
-    if (halted.silent.length > 0) expect([ofHalt[0]?.kind, withFreeLock[0]?.kind]).toEqual(['wait', 'wait']);
+    if (halted.silent.length > 0) expect(ofHalt[0]?.kind).toBe('wait');
+    if (halted.silent.some(({ isUnreachable }) => isUnreachable || !serves)) expect(withFreeLock[0]?.kind).toBe('wait');
     expect(serves).not.toBe(findLeader(world) === undefined);
     if (findLeader(world) !== undefined) expect(selectRecoveries(ofHalt)).toEqual([]);
   });

@@ -2,11 +2,11 @@
 import { regionOfZone } from '#model/rules/regions.ts';
 import { listCutOffMembers } from '../../../../tasks/cluster/decide/brokenLinks.ts';
 import { isStopped } from '../../../../tasks/cluster/decide/clusterPicture.ts';
+import { unknownState } from '../../../../tasks/cluster/decide/instanceFacts.ts';
 import { paint, type Style } from '../../shared/colour.ts';
 import { shortName } from '../../shared/memberNames.ts';
 import { table } from '../../shared/text.ts';
 import type { InstanceFacts } from '../facts.ts';
-import { unknownState } from '../problems/findProblems.ts';
 import type { Voter } from '../verdict/clientService.ts';
 import { cellsOf } from './plainText.ts';
 

@@ -4,9 +4,9 @@ import type { Problem } from '#model/reports/problems.ts';
 import { formatWays, type WayOut } from '../../../../tasks/advice/decide/wayOut.ts';
 import { buildWaitForRegions, listRecoveryWithout } from '../../../../tasks/advice/decide/waysWithoutRegion.ts';
 import { assessCluster } from '../../../../tasks/cluster/decide/clusterPicture.ts';
+import { listReports } from '../../../../tasks/cluster/decide/instanceFacts.ts';
 import { buildReturn, type CrashingPatch, findSuspectedPatch } from '../../../../tasks/upgrade/decide/revival.ts';
 import type { StatusFacts } from '../facts.ts';
-import { listReports } from './memberReports.ts';
 
 export function findPatchInStatus(facts: StatusFacts): CrashingPatch | null {
   return findSuspectedPatch(facts.upgrade, listReports(facts), facts.group.desired, Date.parse(facts.at));

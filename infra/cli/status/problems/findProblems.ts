@@ -11,6 +11,7 @@ import type { Description } from '../../../../agent/protocol.ts';
 import { listWaysFromUncheckedData } from '../../../../tasks/advice/decide/waysToQuorum.ts';
 import { assessCluster, waitsToJoin } from '../../../../tasks/cluster/decide/clusterPicture.ts';
 import { describeLost } from '../../../../tasks/cluster/decide/fullStrength.ts';
+import { unknownState } from '../../../../tasks/cluster/decide/instanceFacts.ts';
 import { type InstanceFacts, isUnread, type StatusFacts } from '../facts.ts';
 import { awaitsAdoption, ofAdoption } from './adoption.ts';
 import { type Found, once, reportedBy, withRestoreTest } from './agentProblems.ts';
@@ -39,9 +40,6 @@ import { findOpenAccess } from './openAccess.ts';
 import { adviceOnUnseenVoters, ofMargin, ofMissingLeader } from './quorumProblems.ts';
 import { ofSickMembers } from './sickMembers.ts';
 import { withUserTrust } from './userTrust.ts';
-
-/** Lifecycle state of an instance whose group is unknown. */
-export const unknownState = 'not known';
 
 /** Returns each problem once, in the order of urgency. */
 export function problemsOf(facts: StatusFacts): readonly Problem[] {

@@ -8,6 +8,7 @@ import { regionOfZone } from '#model/rules/regions.ts';
 import { describeHeldLock, describeNewStart, describeStep } from '../../../../tasks/advice/decide/haltSummary.ts';
 import { formatWays, type WayOut } from '../../../../tasks/advice/decide/wayOut.ts';
 import { nameAlarms } from '../../../../tasks/cluster/decide/alarmStates.ts';
+import { listReports } from '../../../../tasks/cluster/decide/instanceFacts.ts';
 import { isTakeBack } from '../../../../tasks/executions/decide/executionNames.ts';
 import { canResumeByRedrive } from '../../../../tasks/executions/decide/redriveRules.ts';
 import { listWaysOut } from '../../../../tasks/halts/decide/chooseWays.ts';
@@ -16,7 +17,6 @@ import { findDirection } from '../../../../tasks/upgrade/decide/direction.ts';
 import type { StatusFacts } from '../facts.ts';
 import { findPatchInStatus, findReturnWays } from './crashingPatch.ts';
 import { describeLossUnderClosedLock } from './lostUnderLock.ts';
-import { listReports } from './memberReports.ts';
 import { listWaysAfterAbandonment } from './mixedReleases.ts';
 import { listWaysWithoutHalt } from './waysWithoutHalt.ts';
 

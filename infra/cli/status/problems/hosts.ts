@@ -7,26 +7,15 @@ import type { Problem } from '#model/reports/problems.ts';
 import type { Assessment } from '#model/rules/assessment.ts';
 import { deadHostAfterMs, isKept } from '#model/rules/deadHosts.ts';
 import { regionOfZone } from '#model/rules/regions.ts';
-import {
-  isStopped,
-  lacksLeader,
-  listCurrentMembers,
-  waitsToJoin,
-} from '../../../../tasks/cluster/decide/clusterPicture.ts';
+import { isStopped, lacksLeader, listCurrentMembers } from '../../../../tasks/cluster/decide/clusterPicture.ts';
 import { isLeaving } from '../../../../tasks/cluster/decide/groupInstances.ts';
-import { parseTransitionTime } from '../../../../tasks/cluster/decide/transitionTime.ts';
+import { selectMembers } from '../../../../tasks/cluster/decide/instanceFacts.ts';
 import type { GroupFacts, InstanceFacts, StatusFacts, Warning } from '../facts.ts';
 
 export type HostFacts = Pick<StatusFacts, 'at' | 'group'>;
 type Instances = readonly InstanceFacts[];
 
 const hostActionsPage = 'docs/maintenance.md#actions-in-the-ec2-console';
-
-/** @param reason EC2's StateTransitionReason */
-export function parseEc2State(state: string, reason = ''): Pick<InstanceFacts, 'state' | 'stoppedAt'> {
-  const stoppedAt = parseTransitionTime(reason);
-  return { state, ...(isStopped({ state }) && stoppedAt !== null && { stoppedAt }) };
-}
 
 export function isOutsideGroup({ lifecycleState }: Pick<InstanceFacts, 'lifecycleState'>): boolean {
   return /Standby|Detach/.test(lifecycleState);
@@ -36,20 +25,6 @@ const isTerminating = ({ lifecycleState }: InstanceFacts): boolean => lifecycleS
 const isShuttingDown = ({ state }: InstanceFacts): boolean => state === 'shutting-down';
 const isSilentInHook = (instance: InstanceFacts): boolean =>
   instance.agent === null && isLeaving(instance) && instance.state === 'running';
-
-/** Without a quorum, every instance that does not answer may have a member. */
-function selectMembers(instances: Instances): Instances {
-  const listed = listCurrentMembers(instances);
-  return instances.filter(({ instanceId, agent }) =>
-    listed === null ? !waitsToJoin(agent) : listed.some(({ name }) => name === instanceId),
-  );
-}
-
-/** Leaves out detached instances without a member: they are no part of the cluster. */
-export function withoutStrays(instances: Instances): Instances {
-  const members = selectMembers(instances);
-  return instances.filter((one) => one.lifecycleState !== 'Detached' || members.includes(one));
-}
 
 /** Returns the most urgent problem first. */
 export function findHostProblems({ group }: HostFacts, assessment: Assessment): readonly Problem[] {

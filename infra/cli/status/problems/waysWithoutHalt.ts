@@ -9,7 +9,7 @@ import {
   listWaysFromUncheckedData,
   listWaysToRecovery,
 } from '../../../../tasks/advice/decide/waysToQuorum.ts';
-import { buildWaitForRegions, listWaysOfSilence } from '../../../../tasks/advice/decide/waysWithoutRegion.ts';
+import { buildWaitForGroups, listWaysOfSilence } from '../../../../tasks/advice/decide/waysWithoutRegion.ts';
 import { assessCluster, isSwitchedOff } from '../../../../tasks/cluster/decide/clusterPicture.ts';
 import { adviseToStop } from '../../../../tasks/lock/decide/lockRules.ts';
 import { isUnread, type StatusFacts } from '../facts.ts';
@@ -38,8 +38,7 @@ function listWaysWithFreeLock(facts: StatusFacts): readonly WayOut[] {
   if (assessCluster(facts).serves === 'yes') return listCompletions(facts);
   // Every operation needs the table, and each group that it does not give up.
   if (isUnread(facts, 'DynamoDB')) return [buildWait('wait for DynamoDB, and check again')];
-  if (silent.some(({ isRefused }) => isRefused)) return [buildWait('check again once each group can be read')];
-  if (silent.length > 0) return [buildWaitForRegions(silent.map(({ region }) => region))];
+  if (silent.length > 0) return [buildWaitForGroups(silent)];
   if (isDormant(facts.dormant)) return listWaysFromUncheckedData(facts);
   // The problems of such a cluster say how it starts, or why it must not.
   if (facts.bootstrap?.createdAt === undefined || isWithoutOwnQuorum(facts)) return [];

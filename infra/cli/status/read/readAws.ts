@@ -7,66 +7,15 @@ import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { paginateListExecutions, SFNClient } from '@aws-sdk/client-sfn';
 import * as v from 'valibot';
 import type { ClusterSettings } from '#model/record/clusterSettings.ts';
-import { clusterTag } from '../../../../agent/protocol.ts';
 import { perRegion } from '../../../../tasks/aws/clients.ts';
 import { readStart } from '../../../../tasks/aws/executions.ts';
-import { listGroups } from '../../../../tasks/aws/group.ts';
-import { listInstances } from '../../../../tasks/aws/instances.ts';
 import { readItem } from '../../../../tasks/aws/items.ts';
 import { listed } from '../../../../tasks/aws/pages.ts';
 import { dryRun } from '../../../../tasks/input/machineInput.ts';
 import { readAlarms } from '../../shared/alarms.ts';
-import type { ExecutionFacts, GroupFacts, InstanceFacts, StatusFacts } from '../facts.ts';
-import { unknownState } from '../problems/findProblems.ts';
+import type { ExecutionFacts, StatusFacts } from '../facts.ts';
 
 const cloudWatchIn = perRegion((region) => new CloudWatchClient({ region }));
-
-export interface RegionGroup extends Omit<GroupFacts, 'instances'> {
-  readonly region: string;
-  /** Number of zones in which it can launch. Absent if Auto Scaling does not answer. */
-  readonly zones?: number;
-  readonly instances: readonly GroupInstance[];
-}
-
-export type GroupInstance = Pick<InstanceFacts, 'instanceId' | 'zone' | 'lifecycleState' | 'isUnhealthy'>;
-
-/** @throws Error if the group does not exist */
-export async function groupFacts(region: string, name: string): Promise<RegionGroup> {
-  const [group] = await listGroups(region, { AutoScalingGroupNames: [name] });
-  if (group === undefined) throw new Error(`the Auto Scaling group ${name} does not exist in ${region}`);
-  return {
-    region,
-    name,
-    desired: group.DesiredCapacity ?? 0,
-    zones: new Set(group.AvailabilityZones).size,
-    instances: (group.Instances ?? []).map(
-      ({ InstanceId = '', AvailabilityZone = '', LifecycleState = '', HealthStatus }) => ({
-        instanceId: InstanceId,
-        zone: AvailabilityZone,
-        lifecycleState: LifecycleState,
-        ...(HealthStatus?.toLowerCase() === 'unhealthy' && { isUnhealthy: true as const }),
-      }),
-    ),
-    suspended: (group.SuspendedProcesses ?? []).map(({ ProcessName = '', SuspensionReason = '' }) => ({
-      process: ProcessName,
-      reason: SuspensionReason,
-    })),
-  };
-}
-
-/** Returns the running and stopped instances with the cluster's tag, which a detached one keeps. */
-export async function taggedInstances(region: string, cluster: string): Promise<GroupInstance[]> {
-  const Filters = [
-    { Name: `tag:${clusterTag}`, Values: [cluster] },
-    { Name: 'instance-state-name', Values: ['running', 'stopping', 'stopped'] },
-  ];
-  const instances = await listInstances(region, { Filters });
-  return instances.map(({ InstanceId = '', Placement }) => ({
-    instanceId: InstanceId,
-    zone: Placement?.AvailabilityZone ?? '',
-    lifecycleState: unknownState,
-  }));
-}
 
 export function readSettings(TableName: string, cluster: string): Promise<ClusterSettings | null> {
   return readItem(new DynamoDBClient({}), TableName, cluster, 'settings');

@@ -21,10 +21,7 @@ export async function readLostRegions(
   const recorded = await readRecordedMembers(instances);
   const listed = instances.flatMap(({ agent }) => agent?.member?.members.map(({ name }) => name) ?? []);
   const regions = (settings?.regions ?? []).map((one, index) => ({ entry: index, ...one }));
-  // The groups are in the order of their answers.
-  const layout = regions.flatMap(({ region }) =>
-    groups.filter((group) => group.region === region).map(({ desired }) => ({ region, members: desired })),
-  );
+  const layout = groups.map(({ region, desired }) => ({ region, members: desired }));
   const active = [...groups, ...silent].map(({ region }) => region);
   const givenUp = regions
     .filter(({ region }) => !active.includes(region))

@@ -31,19 +31,18 @@ import {
 } from '../../../../tasks/aws/record.ts';
 import { recordSetsBelow } from '../../../../tasks/aws/recordSets.ts';
 import { readAlarmStates } from '../../../../tasks/cluster/readAlarmStates.ts';
+import { type QueryAgent, type RegionGroup, readInstances } from '../../../../tasks/cluster/readInstances.ts';
 import { readPauses } from '../../../../tasks/cluster/readPauses.ts';
 import { describeUnlikelyPrefixes } from '../../../../tasks/input/unlikelyKeys.ts';
 import { readStop } from '../../../../tasks/maintenance/stops.ts';
 import { type Outputs, output, useForTasks } from '../../shared/outputs.ts';
 import type { DnsStatus, InstanceFacts, StatusFacts } from '../facts.ts';
 import { dnsStatus, type ZoneFacts } from '../problems/dnsRecords.ts';
-import { withoutStrays } from '../problems/hosts.ts';
 import { userTrustOf } from '../problems/userTrust.ts';
 import { readUnrestorable } from '../warnings/archiveGaps.ts';
 import { describeAgent } from './describeAgent.ts';
 import { getDrainedInstance } from './operationWait.ts';
-import { lastExecutions, type RegionGroup, readAlarmsOn, readSettings } from './readAws.ts';
-import { describeInstances, listSilentRegions, type QueryAgent, readGroups } from './readInstances.ts';
+import { lastExecutions, readAlarmsOn, readSettings } from './readAws.ts';
 import { readLostRegions } from './readLostRegions.ts';
 import { readOperation } from './readOperation.ts';
 
@@ -61,7 +60,6 @@ export async function readStatus(outputs: Outputs, options: StatusOptions = {}):
   const { queryAgent = (instanceId) => describeAgent(instanceId, outputs), isBrief } = options;
   const cluster = output(outputs, 'ClusterName');
   const table = output(outputs, 'TableName');
-  const group = output(outputs, 'GroupName');
   useForTasks(outputs);
   const machines = Object.values(outputs).filter((value) => /^arn:[^:]+:states:[^:]+:\d+:stateMachine:/.test(value));
   const at = new Date().toISOString();
@@ -72,29 +70,25 @@ export async function readStatus(outputs: Outputs, options: StatusOptions = {}):
   process.env.REGIONS = deployed.join();
   const regions = await read('DynamoDB', readActiveRegions, deployed);
   const alarms = readAllAlarms(cluster, regions, settings);
-  const [
-    [bootstrap, recordedLock, upgrade, regionChange, dormant, adoption, restoreTest, maintenance],
-    found,
-    executions,
-  ] = await Promise.all([
-    read(
-      'DynamoDB',
-      () =>
-        Promise.all([
-          readBootstrap(),
-          readLock(),
-          readUpgrade(),
-          readRegionChange(),
-          readDormant(),
-          readAdoption(),
-          readRestoreTest(),
-          readMaintenance(),
-        ]),
-      [null, null, null, null, null, null, null, null],
-    ),
-    readGroups(regions, group, cluster),
-    readDetail('Step Functions', () => Promise.all(machines.map((one) => lastExecutions(one, executionsShown))), []),
-  ]);
+  const [[bootstrap, recordedLock, upgrade, regionChange, dormant, adoption, restoreTest, maintenance], executions] =
+    await Promise.all([
+      read(
+        'DynamoDB',
+        () =>
+          Promise.all([
+            readBootstrap(),
+            readLock(),
+            readUpgrade(),
+            readRegionChange(),
+            readDormant(),
+            readAdoption(),
+            readRestoreTest(),
+            readMaintenance(),
+          ]),
+        [null, null, null, null, null, null, null, null],
+      ),
+      readDetail('Step Functions', () => Promise.all(machines.map((one) => lastExecutions(one, executionsShown))), []),
+    ]);
   const { lock, holderEnded } = await read('Step Functions', () => withHolder(recordedLock), {
     lock: recordedLock,
     holderEnded: false,
@@ -104,35 +98,23 @@ export async function readStatus(outputs: Outputs, options: StatusOptions = {}):
   const maintenanceStop =
     maintenance && (await readDetail('Step Functions', () => readStop(maintenance.patchEtcd ?? false), undefined));
   const archiveFacts = settings && (await readDetail('DynamoDB', () => readArchiveFacts(outputs), {}));
-  const instanceIds = found.groups.flatMap(({ instances }) => instances.map(({ instanceId }) => instanceId));
+  const { groups, group, silent, withoutEc2 } = await readInstances(regions, queryAgent);
+  const { instances } = group;
+  const instanceIds = instances.map(({ instanceId }) => instanceId);
   const pauses = settings === null ? [] : await readDetail('DynamoDB', () => readPauses(instanceIds), []);
   const [first] = unread();
   // For example, the credentials have expired.
-  if (found.groups.length === 0 && first !== undefined)
-    throw new Error(first.reason, { cause: errors.get(first.service) });
-  const instances = withoutStrays(
-    (await Promise.all(found.groups.map((one) => describeInstances(one, queryAgent)))).flat(),
-  );
-  const silent = listSilentRegions(found, instances);
+  if (groups.length === 0 && first !== undefined) throw new Error(first.reason, { cause: errors.get(first.service) });
   const drained = settings === null ? undefined : await read('DynamoDB', readDrainedInstance, undefined);
-  const seen = {
-    group: {
-      name: group,
-      desired: found.groups.reduce((sum, { desired }) => sum + desired, 0),
-      instances,
-      suspended: found.groups.flatMap(({ suspended }) => suspended),
-    },
-    ...selectRegions(outputs, settings, regions),
-    withoutEc2: found.withoutEc2.map(({ region }) => region),
-  };
+  const seen = { group, ...selectRegions(outputs, settings, regions), withoutEc2 };
   return {
     cluster,
     at,
     bootstrap,
     ...seen,
-    ...selectIntendedLayout(settings, found.groups),
+    ...selectIntendedLayout(settings, groups),
     silent,
-    ...(await read('DynamoDB', () => readLostRegions(settings, { groups: found.groups, silent }, seen), {})),
+    ...(await read('DynamoDB', () => readLostRegions(settings, { groups, silent }, seen), {})),
     unread: unread(),
     lock,
     holderEnded,
@@ -155,7 +137,7 @@ export async function readStatus(outputs: Outputs, options: StatusOptions = {}):
     ...(await alarms),
     dns: await readDns(
       cluster,
-      { regions, wantedRegions: listWantedRegions(listCapacities(regions, found.groups), settings?.regions) },
+      { regions, wantedRegions: listWantedRegions(listCapacities(regions, groups), settings?.regions) },
       settings,
       instances,
       drained,

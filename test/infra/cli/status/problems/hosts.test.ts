@@ -4,10 +4,10 @@ import type { GroupFacts, InstanceFacts, StatusFacts } from '../../../../../infr
 import { statusText } from '../../../../../infra/cli/status/print/plainText.ts';
 import { statusOutcome } from '../../../../../infra/cli/status/print/terminalView.ts';
 import { problemsOf } from '../../../../../infra/cli/status/problems/findProblems.ts';
-import { parseEc2State, withoutStrays } from '../../../../../infra/cli/status/problems/hosts.ts';
 import { warningsOf } from '../../../../../infra/cli/status/warnings/findWarnings.ts';
 import { judgeSurvival } from '../../../../../infra/cli/status/warnings/survivedLosses.ts';
 import { findChanges } from '../../../../../infra/local/page/hosts.ts';
+import { parseEc2State, withoutStrays } from '../../../../../tasks/cluster/decide/instanceFacts.ts';
 import { partly } from '../../../../partly.ts';
 import { showOnPage } from '../../../local/page/statusOnPage.ts';
 import { agent, healthy, instance } from '../healthy.ts';
