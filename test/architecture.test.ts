@@ -57,7 +57,7 @@ const rules: readonly Rule[] = [
     may: within(
       pure,
       'tasks/(aws|input)/',
-      'agent/(protocol|host/errors|clients/officialReleases)',
+      'agent/(protocol|host/errors|clients/(officialReleases|aws/table))',
       '@aws-sdk/',
       'node:(crypto|https|stream)',
       'p-map$',

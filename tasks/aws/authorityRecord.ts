@@ -1,12 +1,6 @@
 /** Items of the certificate authority, in a separate partition of the record's table. */
-import {
-  DynamoDBClient,
-  GetItemCommand,
-  PutItemCommand,
-  type PutItemInput,
-  paginateQuery,
-} from '@aws-sdk/client-dynamodb';
-import { marshall, unmarshall } from '@aws-sdk/util-dynamodb';
+import { DynamoDBClient, paginateQuery } from '@aws-sdk/client-dynamodb';
+import { unmarshall } from '@aws-sdk/util-dynamodb';
 import {
   authorityPartition,
   type CertificateAuthorityRecord,
@@ -29,13 +23,17 @@ import {
   queryCertifiedClients,
 } from '#model/security/clientCertificates.ts';
 import { listRevoked, queryRevocations, selectUnexpired, selectUnrevoked } from '#model/security/revocations.ts';
+import { type Condition, isAbsent, isUnchanged } from '../../agent/clients/aws/table.ts';
 import { inOwnRegion } from './clients.ts';
 import { environment } from './environment.ts';
-import { unlessConditionFails } from './record.ts';
+import { getWith, putWith } from './items.ts';
 
 const client = inOwnRegion(() => new DynamoDBClient({}));
-const partition = () => authorityPartition(environment('CLUSTER'));
-const isAbsent = { ConditionExpression: 'attribute_not_exists(#item)', ExpressionAttributeNames: { '#item': 'item' } };
+const keyOf = (item: string) => ({
+  table: environment('TABLE'),
+  cluster: authorityPartition(environment('CLUSTER')),
+  item,
+});
 
 export const readAuthority = () => get('certificates');
 
@@ -45,17 +43,7 @@ export function replaceAuthority(
   certificates: CertificateAuthorityRecord['certificates'],
 ): Promise<boolean> {
   const revision = (before?.revision ?? 0) + 1;
-  return put(
-    'certificates',
-    { revision, certificates },
-    before === null
-      ? isAbsent
-      : {
-          ConditionExpression: '#revision = :revision',
-          ExpressionAttributeNames: { '#revision': 'revision' },
-          ExpressionAttributeValues: marshall({ ':revision': before.revision }),
-        },
-  );
+  return put('certificates', { revision, certificates }, isUnchanged(before, 'revision'));
 }
 
 export type IssuedClientRecord = Fields<ClientCertificateRecord>;
@@ -85,8 +73,8 @@ export async function reindexClient(kept: readonly ClientCertificateRecord[]): P
 
 function indexIfLongest(issued: IssuedClientRecord): Promise<boolean> {
   return put(`named#${issued.name}#${issued.gateway ? 'gateway' : 'commonName'}`, issued, {
-    ConditionExpression: 'attribute_not_exists(notAfter) OR notAfter < :notAfter',
-    ExpressionAttributeValues: marshall({ ':notAfter': issued.notAfter }),
+    text: 'attribute_not_exists(notAfter) OR notAfter < :notAfter',
+    values: { ':notAfter': issued.notAfter },
   });
 }
 
@@ -156,22 +144,15 @@ async function queryClientItems(prefix: ClientItemPrefix, from?: string): Promis
   return found;
 }
 
-async function get<Name extends keyof AuthorityItems>(item: Name): Promise<AuthorityItems[Name] | null> {
-  const Key = marshall({ cluster: partition(), item });
-  const { Item } = await client().send(
-    new GetItemCommand({ TableName: environment('TABLE'), Key, ConsistentRead: true }),
-  );
-  return Item === undefined ? null : (unmarshall(Item) as AuthorityItems[Name]);
+function get<Name extends keyof AuthorityItems>(item: Name): Promise<AuthorityItems[Name] | null> {
+  return getWith(client(), keyOf(item));
 }
 
 /** Returns whether the item was written, which depends on the condition. */
 function put<Name extends keyof AuthorityItems>(
   item: Name,
   fields: Fields<AuthorityItems[Name]>,
-  condition: Partial<PutItemInput> = {},
+  condition?: Condition,
 ): Promise<boolean> {
-  const Item = marshall({ ...fields, cluster: partition(), item }, { removeUndefinedValues: true });
-  return unlessConditionFails(
-    client().send(new PutItemCommand({ ...condition, TableName: environment('TABLE'), Item })),
-  );
+  return putWith(client(), keyOf(item), fields, condition);
 }

@@ -2,9 +2,9 @@
 import { DynamoDBClient, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { marshall } from '@aws-sdk/util-dynamodb';
 import type { ItemName } from '#model/record/items.ts';
+import { unlessConditionFails } from '../../agent/clients/aws/table.ts';
 import { inOwnRegion } from './clients.ts';
 import { environment } from './environment.ts';
-import { unlessConditionFails } from './record.ts';
 
 const client = inOwnRegion(() => new DynamoDBClient({}));
 

@@ -1,16 +1,24 @@
-/** Reads an item of the cluster record with any client: for tasks, the operator's commands and the local page. */
-import { type DynamoDBClient, GetItemCommand } from '@aws-sdk/client-dynamodb';
-import { marshall, unmarshall } from '@aws-sdk/util-dynamodb';
+/** The SDK as the transport of the table's client: for tasks, the operator's commands and the local page. */
+import { type DynamoDBClient, GetItemCommand, PutItemCommand } from '@aws-sdk/client-dynamodb';
 import type { ItemName, Items } from '#model/record/items.ts';
+import { type Condition, getItem, type ItemKey, putItem } from '../../agent/clients/aws/table.ts';
 
-/** Returns null if the item does not exist. The read is consistent. */
-export async function readItem<Name extends ItemName>(
+export const getWith = <Item>(client: DynamoDBClient, key: ItemKey): Promise<Item | null> =>
+  getItem((input) => client.send(new GetItemCommand(input)), key);
+
+export const putWith = (
   client: DynamoDBClient,
-  TableName: string,
+  key: ItemKey,
+  fields: object,
+  condition?: Condition,
+): Promise<boolean> => putItem((input) => client.send(new PutItemCommand(input)), key, fields, condition);
+
+/** Reads an item of any cluster. Returns null if it does not exist. */
+export function readItem<Name extends ItemName>(
+  client: DynamoDBClient,
+  table: string,
   cluster: string,
   item: Name,
 ): Promise<Items[Name] | null> {
-  const Key = marshall({ cluster, item });
-  const { Item } = await client.send(new GetItemCommand({ TableName, Key, ConsistentRead: true }));
-  return Item === undefined ? null : (unmarshall(Item) as Items[Name]);
+  return getWith(client, { table, cluster, item });
 }

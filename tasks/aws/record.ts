@@ -3,7 +3,6 @@
 import {
   DeleteTableCommand,
   DynamoDBClient,
-  PutItemCommand,
   paginateQuery,
   type QueryCommandInput,
   UpdateItemCommand,
@@ -20,9 +19,10 @@ import type { PresenceRecord } from '#model/record/presence.ts';
 import type { BootstrapRecord, DeletionRecord, LockRecord, TimingRecord } from '#model/record/record.ts';
 import type { CopyRecord } from '#model/record/recoveryRecord.ts';
 import type { Acceptance } from '#model/users/authRecord.ts';
+import { type Condition, isAbsent, isUnchanged, unlessConditionFails } from '../../agent/clients/aws/table.ts';
 import { perRegion } from './clients.ts';
 import { environment } from './environment.ts';
-import { readItem } from './items.ts';
+import { getWith, putWith } from './items.ts';
 import { listed } from './pages.ts';
 import { homeRegion, regions } from './regions.ts';
 
@@ -30,7 +30,10 @@ const clientIn = perRegion((region) => new DynamoDBClient({ region }));
 const client = () => clientIn(homeRegion());
 const table = () => environment('TABLE');
 
-export const read = <Name extends ItemName>(item: Name) => readItem(client(), table(), environment('CLUSTER'), item);
+const keyOf = (item: ItemName) => ({ table: table(), cluster: environment('CLUSTER'), item });
+
+/** Returns null if the item does not exist. */
+export const read = <Name extends ItemName>(item: Name) => getWith<Items[Name]>(client(), keyOf(item));
 
 export const readRecovering = () => read('recovering');
 export const readAdoption = () => read('adoption');
@@ -124,29 +127,9 @@ export async function isNeverCreated(): Promise<boolean> {
   return bootstrap?.createdAt === undefined;
 }
 
-interface WriteCondition {
-  readonly text: string;
-  /** Names that begin with `#`. */
-  readonly names: Record<string, string>;
-  /** Values whose names begin with `:`. */
-  readonly values?: Record<string, unknown>;
-}
-
-const isAbsent: WriteCondition = { text: 'attribute_not_exists(#item)', names: { '#item': 'item' } };
-
 /** Writes an item. Returns whether it was written, which depends on the condition. */
-function put<Name extends ItemName>(
-  item: Name,
-  fields: Fields<Items[Name]>,
-  condition?: WriteCondition,
-): Promise<boolean> {
-  const command = new PutItemCommand({
-    TableName: table(),
-    Item: marshall({ cluster: environment('CLUSTER'), item, ...fields }, { removeUndefinedValues: true }),
-    ...(condition && { ConditionExpression: condition.text, ExpressionAttributeNames: condition.names }),
-    ...(condition?.values && { ExpressionAttributeValues: marshall(condition.values) }),
-  });
-  return unlessConditionFails(client().send(command));
+function put<Name extends ItemName>(item: Name, fields: Fields<Items[Name]>, condition?: Condition): Promise<boolean> {
+  return putWith(client(), keyOf(item), fields, condition);
 }
 
 /** Sets etcd's heartbeat interval and election timeout for all members. */
@@ -286,14 +269,7 @@ export async function endBackup(): Promise<void> {
 
 /** Replaces the lock if it has not changed since it was read. Returns whether it was replaced. */
 export function replaceLock(before: LockRecord | null, after: LockRecord): Promise<boolean> {
-  if (before === null) return put('lock', after, isAbsent);
-  const held = before.holder === undefined ? 'attribute_not_exists(#holder)' : '#holder = :holder';
-  const values = { ':token': before.token, ...(before.holder !== undefined && { ':holder': before.holder }) };
-  return put('lock', after, {
-    text: `#token = :token AND ${held}`,
-    names: { '#token': 'token', '#holder': 'holder' },
-    values,
-  });
+  return put('lock', after, isUnchanged(before, 'token', 'holder'));
 }
 
 /**
@@ -301,35 +277,17 @@ export function replaceLock(before: LockRecord | null, after: LockRecord): Promi
  * written.
  */
 export function replaceDormant(before: DormantRecord | null, data: DormantRecord['data']): Promise<boolean> {
-  const after = { token: (before?.token ?? 0) + 1, data };
-  if (before === null) return put('dormant', after, isAbsent);
-  return put('dormant', after, {
-    text: '#token = :token',
-    names: { '#token': 'token' },
-    values: { ':token': before.token },
-  });
+  return put('dormant', { token: (before?.token ?? 0) + 1, data }, isUnchanged(before, 'token'));
 }
 
 /** Sets `accepted` in the item `auth` if that still has this token. Returns whether it was set. */
 export async function markAuthAccepted(token: number, accepted: Acceptance = true): Promise<boolean> {
   const item = await read('auth');
   if (item?.token !== token) return false;
-  const condition = { text: '#token = :token', names: { '#token': 'token' }, values: { ':token': token } };
-  return put('auth', { ...item, accepted, token: token + 1 }, condition);
+  return put('auth', { ...item, accepted, token: token + 1 }, isUnchanged(item, 'token'));
 }
 
 /** Appends to the audit trail. A repeated task writes a second entry, unless it passes the same time. */
 export async function audit(entry: Fields<AuditRecord>, id: string): Promise<void> {
   await put(`audit#${entry.at}#${id}`, entry);
-}
-
-/** Returns whether a conditional write succeeded. It is false if the condition failed; all other errors are thrown. */
-export async function unlessConditionFails(write: Promise<unknown>): Promise<boolean> {
-  try {
-    await write;
-    return true;
-  } catch (error) {
-    if ((error as Error).name === 'ConditionalCheckFailedException') return false;
-    throw error;
-  }
 }

@@ -1,7 +1,7 @@
 /** Reads and writes the cluster record for an agent. */
 
 import { randomUUID } from 'node:crypto';
-import { marshall, unmarshall } from '@aws-sdk/util-dynamodb';
+import { unmarshall } from '@aws-sdk/util-dynamodb';
 import type { Agreements, AgreementsRecord } from '#model/data/agreements.ts';
 import type { BackupRecord } from '#model/data/backups.ts';
 import type { HashAnswer, HashRequest } from '#model/data/hashRequests.ts';
@@ -32,8 +32,8 @@ import type { AccessRecord, AccessState } from '#model/users/openAccess.ts';
 import { createAuthReader } from '../../host/authParts.ts';
 import { type AuthTable, replaceAuth } from './authItem.ts';
 import type { Aws } from './aws.ts';
-import { AwsCallError } from './awsErrors.ts';
 import type { Identity } from './identity.ts';
+import { type Condition, getItem, isAbsent, isUnchanged, putItem } from './table.ts';
 
 /** The fields that an agent writes of an item with a token. */
 type Content<Item> = Omit<Item, 'cluster' | 'item' | 'token'>;
@@ -43,25 +43,14 @@ const dayMs = 24 * 3_600_000;
 /** Age at which a note that its agent should have renewed no longer counts. */
 const notedMs = 60_000;
 
-interface Condition {
-  /** Names with `#`, values with `:`. */
-  readonly text: string;
-  readonly names: Record<string, string>;
-  readonly values?: object;
+interface RepeatableCondition extends Condition {
   /** The written item meets the condition too, so the write can be repeated if its response is lost. */
   readonly holdsAfterwards?: true;
 }
-const isAbsent = { text: 'attribute_not_exists(#item)', names: { '#item': 'item' } };
 const archiveNames = { '#id': 'id', '#last': 'last', '#index': 'index' };
 
-function hasSameFields<Item>(item: Item, fields: readonly (keyof Item & string)[]): Condition {
-  const present = fields.filter((field) => item[field] !== undefined);
-  const checks = fields.map((one) => (present.includes(one) ? `#${one} = :${one}` : `attribute_not_exists(#${one})`));
-  return {
-    text: checks.join(' AND '),
-    names: Object.fromEntries(fields.map((field) => [`#${field}`, field])),
-    ...(present.length > 0 && { values: Object.fromEntries(present.map((field) => [`:${field}`, item[field]])) }),
-  };
+function throwAsUnreachable(error: Error): never {
+  throw withCode(error, 'recordUnreachable');
 }
 
 export type ClusterRecord = ReturnType<typeof createRecord>;
@@ -69,37 +58,19 @@ export type ClusterRecord = ReturnType<typeof createRecord>;
 export function createRecord(aws: Aws, { cluster, table, instanceId }: Identity) {
   const timestamp = () => new Date(aws.nowMs()).toISOString();
 
-  async function get<Name extends ItemName>(item: Name): Promise<Items[Name] | null> {
-    const input = { TableName: table, Key: marshall({ cluster, item }), ConsistentRead: true };
-    try {
-      const { Item } = await aws.call('dynamodb', 'GetItem', input);
-      return Item === undefined ? null : (unmarshall(Item) as Items[Name]);
-    } catch (error) {
-      throw withCode(error as Error, 'recordUnreachable');
-    }
+  function get<Name extends ItemName>(item: Name): Promise<Items[Name] | null> {
+    const key = { table, cluster, item };
+    return getItem<Items[Name]>((input) => aws.call('dynamodb', 'GetItem', input), key).catch(throwAsUnreachable);
   }
 
   async function put<Name extends ItemName>(
     item: Name,
     fields: Fields<Items[Name]>,
-    condition?: Condition,
+    condition?: RepeatableCondition,
   ): Promise<boolean> {
-    const input = {
-      TableName: table,
-      Item: marshall({ cluster, item, ...fields }, { removeUndefinedValues: true }),
-      ...(condition && {
-        ConditionExpression: condition.text,
-        ExpressionAttributeNames: condition.names,
-        ...(condition.values && { ExpressionAttributeValues: marshall(condition.values) }),
-      }),
-    };
-    try {
-      await aws.call('dynamodb', 'PutItem', input, { once: condition !== undefined && !condition.holdsAfterwards });
-      return true;
-    } catch (error) {
-      if (error instanceof AwsCallError && error.code === 'ConditionalCheckFailedException') return false;
-      throw withCode(error as Error, 'recordUnreachable');
-    }
+    const [key, once] = [{ table, cluster, item }, condition !== undefined && !condition.holdsAfterwards];
+    const write = putItem((input) => aws.call('dynamodb', 'PutItem', input, { once }), key, fields, condition);
+    return write.catch(throwAsUnreachable);
   }
 
   async function queryClientItems(prefix: ClientItemPrefix, from?: string): Promise<readonly ClientItem[]> {
@@ -119,12 +90,7 @@ export function createRecord(aws: Aws, { cluster, table, instanceId }: Identity)
     after: Content<Items[Name]>,
   ): Promise<boolean> {
     const next = { ...after, token: (before?.token ?? 0) + 1 } as Fields<Items[Name]>;
-    if (before === null) return put(item, next, isAbsent);
-    return put(item, next, {
-      text: '#token = :token',
-      names: { '#token': 'token' },
-      values: { ':token': before.token },
-    });
+    return put(item, next, isUnchanged(before, 'token'));
   }
 
   const authTable: AuthTable = {
@@ -196,11 +162,11 @@ export function createRecord(aws: Aws, { cluster, table, instanceId }: Identity)
       }),
     /** Notes that AZRebalance runs again. Returns false if the lock has been taken since it was read as free. */
     noteRebalancingResumed: ({ token }: LockRecord): Promise<boolean> =>
-      put('lock', { token }, { text: '#token = :token', names: { '#token': 'token' }, values: { ':token': token } }),
+      put('lock', { token }, isUnchanged({ token }, 'token')),
     readPause: (item: PauseItemName): Promise<PauseRecord | null> => get(item),
     /** Returns false if the item has changed since it was read. One that was written by hand has no token. */
     replacePause(item: PauseItemName, before: PauseRecord | null, after: PauseRecord): Promise<boolean> {
-      return put(item, after, before === null ? isAbsent : hasSameFields(before, ['until', 'minutes', 'reason']));
+      return put(item, after, isUnchanged(before, 'until', 'minutes', 'reason'));
     },
     readMoves: () => get('moves'),
     replaceMoves: (before: MovesRecord | null, after: Content<MovesRecord>) => replace('moves', before, after),
@@ -322,11 +288,7 @@ export function createRecord(aws: Aws, { cluster, table, instanceId }: Identity)
     },
     /** Replaces the turn if it is unchanged. Returns false if another agent was faster. */
     replaceTurn(before: MembershipTurn | null, after: Fields<MembershipTurn>): Promise<boolean> {
-      if (before === null) return put('membership', after, isAbsent);
-      const isSameHolder = before.holder === undefined ? 'attribute_not_exists(#holder)' : '#holder = :holder';
-      const values = { ':token': before.token, ...(before.holder !== undefined && { ':holder': before.holder }) };
-      const names = { '#token': 'token', '#holder': 'holder' };
-      return put('membership', after, { text: `#token = :token AND ${isSameHolder}`, names, values });
+      return put('membership', after, isUnchanged(before, 'token', 'holder'));
     },
     replaceDormant: (before: DormantRecord | null, after: Content<DormantRecord>) => replace('dormant', before, after),
     replaceBackup: (before: BackupRecord | null, after: Content<BackupRecord>) => replace('backup', before, after),
