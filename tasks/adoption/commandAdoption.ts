@@ -1,7 +1,7 @@
 import { Fault } from '#model/reports/faults.ts';
 import { memberHealthyTimeoutMs } from '../aws/environment.ts';
 import { readGroups } from '../aws/group.ts';
-import { readSettings } from '../aws/record.ts';
+import { readItem } from '../aws/record.ts';
 import { stayingIds } from '../cluster/decide/groupInstances.ts';
 import { describeMembers } from '../cluster/queryAgents.ts';
 import { commandId } from '../executions/decide/commandIds.ts';
@@ -16,7 +16,7 @@ import { adoptionTimeoutMs } from './decide/adoptionPlan.ts';
  */
 export const handler: Handler<'commandAdoption'> = async (task) => {
   const { execution, command, round, seconds = 0 } = task;
-  const [groups, settings] = await Promise.all([readGroups(), readSettings()]);
+  const [groups, settings] = await Promise.all([readGroups(), readItem('settings')]);
   const reports = await describeMembers(stayingIds(groups).toSorted(), execution);
   const answering = reports.filter(({ description }) => description !== null);
   const healthy = answering.find(({ description }) => description?.health.verdict === 'healthy');

@@ -1,7 +1,7 @@
 /** Checks the member list before old instances are terminated: the phase in the record does not prove that they left. */
 import type { OldCluster } from '#model/record/adoption.ts';
 import { readGroups } from '../aws/group.ts';
-import { read } from '../aws/record.ts';
+import { readItem } from '../aws/record.ts';
 import { stayingIds } from '../cluster/decide/groupInstances.ts';
 import { describeMembers, retryTransientProblems } from '../cluster/queryAgents.ts';
 import { describeStillListed } from './decide/oldGroup.ts';
@@ -30,7 +30,7 @@ async function readListedOldMembers(execution: string, old: OldCluster) {
     ({ name }) => name !== '' && !instanceIds.includes(name),
   );
   const isOld = async (name: string) =>
-    old.members.some((one) => one.name === name) || (await read(`started#${name}`)) === null;
+    old.members.some((one) => one.name === name) || (await readItem(`started#${name}`)) === null;
   const areOld = await Promise.all(others.map(({ name }) => isOld(name)));
   return others.filter((_, index) => areOld[index]);
 }

@@ -6,7 +6,7 @@ import { Fault } from '#model/reports/faults.ts';
 import { describeError } from '../../agent/host/errors.ts';
 import { environment } from '../aws/environment.ts';
 import { emptyGroup, findGroup, resumeProcesses, suspendProcesses } from '../aws/group.ts';
-import { audit, protectTable, readAdoption, readSettings, writeBootstrapOnce } from '../aws/record.ts';
+import { audit, protectTable, readItem, writeBootstrapOnce } from '../aws/record.ts';
 import { homeRegion } from '../aws/regions.ts';
 import { stayingIds } from '../cluster/decide/groupInstances.ts';
 import { renewLease } from '../lock/lease.ts';
@@ -27,11 +27,11 @@ export const beginAdoption: Handler<'beginAdoption'> = async (input) => {
   const { execution, token, request, plan } = input;
   await renewLease(input);
   const cluster = environment('CLUSTER');
-  const before = await readAdoption();
+  const before = await readItem('adoption');
   const fresh = plan.old && { phase: 'preparing' as const, old: plan.old, beganAt: new Date().toISOString() };
   const begun = before?.token === token ? before : buildBegunAdoption(before, request, fresh);
   if (begun === null) return toProgress(null);
-  const empties = emptiesGroup(begun, request, (await readSettings()) ?? {});
+  const empties = emptiesGroup(begun, request, (await readItem('settings')) ?? {});
   const { hadConfirmation, ...state } = begun;
   const confirmation = request.isConfirmed || (request.action === 'resume' && hadConfirmation);
   const record: AdoptionRecord = {
@@ -95,7 +95,7 @@ export const changeOldGroup: Handler<'changeOldGroup'> = async (input) => {
 
 export const reportAdoption: Handler<'reportAdoption'> = async (input) => {
   await renewLease(input);
-  const [adoption, settings] = await Promise.all([readAdoption(), readSettings()]);
+  const [adoption, settings] = await Promise.all([readItem('adoption'), readItem('settings')]);
   const report = buildAdoptionReport(environment('CLUSTER'), adoption, input.request, settings?.legacyNames);
   const group = adoption?.phase === 'finished' ? adoption.old.group?.name : undefined;
   const running = group === undefined ? null : await whyStillRunning(group);

@@ -4,7 +4,7 @@ import { getMinorFacts } from '#model/versions/minors.ts';
 import { environment } from '../aws/environment.ts';
 import { findGroup, groupsOfStack, readGroup, readPlacement } from '../aws/group.ts';
 import { privateAddresses } from '../aws/instances.ts';
-import { readAdoption, readBootstrap, readSettings } from '../aws/record.ts';
+import { readItem } from '../aws/record.ts';
 import { homeRegion } from '../aws/regions.ts';
 import { readSecurity } from '../aws/securityGroups.ts';
 import { stayingIds } from '../cluster/decide/groupInstances.ts';
@@ -33,9 +33,9 @@ export const handler: Handler<'planAdoption'> = async ({ execution, request, adm
   };
   const [{ lock, holderEnded }, adoption, bootstrap, settings] = await Promise.all([
     readLockFacts(execution),
-    readAdoption(),
-    readBootstrap(),
-    readSettings(),
+    readItem('adoption'),
+    readItem('bootstrap'),
+    readItem('settings'),
   ]);
   refuse([
     ...lockProblems({ lock, holderEnded }),

@@ -14,7 +14,7 @@ export const putWith = (
 ): Promise<boolean> => putItem((input) => client.send(new PutItemCommand(input)), key, fields, condition);
 
 /** Reads an item of any cluster. Returns null if it does not exist. */
-export function readItem<Name extends ItemName>(
+export function readItemOf<Name extends ItemName>(
   client: DynamoDBClient,
   table: string,
   cluster: string,

@@ -33,29 +33,9 @@ const table = () => environment('TABLE');
 const keyOf = (item: ItemName) => ({ table: table(), cluster: environment('CLUSTER'), item });
 
 /** Returns null if the item does not exist. */
-export const read = <Name extends ItemName>(item: Name) => getWith<Items[Name]>(client(), keyOf(item));
+export const readItem = <Name extends ItemName>(item: Name) => getWith<Items[Name]>(client(), keyOf(item));
 
-export const readRecovering = () => read('recovering');
-export const readAdoption = () => read('adoption');
-export const readArchive = () => read('archive');
-export const readBackup = () => read('backup');
-export const readBackupRequest = () => read('backup-request');
-export const readBootstrap = () => read('bootstrap');
-export const readData = () => read('data');
-export const readDormant = () => read('dormant');
-export const readLock = () => read('lock');
-export const readMaintenance = () => read('maintenance');
-export const readRegionChange = () => read('regions');
-export const readRestoreTest = () => read('restore-test');
-export const readRotation = () => read('rotation');
-export const readSettings = () => read('settings');
-export const readTiming = () => read('timing');
-export const readTransport = () => read('transport');
-export const readLogEnd = (member: string) => read(`log#${member}`);
-export const readMembershipTurn = () => read('membership');
-export const readUpgrade = () => read('upgrade');
-
-export const readGivenUpRegions = async (): Promise<readonly string[]> => (await read('given-up'))?.regions ?? [];
+export const readGivenUpRegions = async (): Promise<readonly string[]> => (await readItem('given-up'))?.regions ?? [];
 
 /**
  * Returns the regions that were not given up, the home region first.
@@ -108,9 +88,9 @@ export async function readMembershipChanges(): Promise<readonly AuditRecord[]> {
   return changes;
 }
 
-/** As `read`, but also returns null while the home region is not deployed. */
+/** As `readItem`, but also returns null while the home region is not deployed. */
 export function find<Name extends ItemName>(item: Name): Promise<Items[Name] | null> {
-  return read(item).catch((error: Error) => {
+  return readItem(item).catch((error: Error) => {
     if (error.name === 'ResourceNotFoundException') return null;
     throw error;
   });
@@ -123,7 +103,7 @@ export const findSettings = () => find('settings');
  * read, the cluster counts as created.
  */
 export async function isNeverCreated(): Promise<boolean> {
-  const bootstrap = await readBootstrap().catch(() => ({ createdAt: 'unknown' }));
+  const bootstrap = await readItem('bootstrap').catch(() => ({ createdAt: 'unknown' }));
   return bootstrap?.createdAt === undefined;
 }
 
@@ -172,13 +152,13 @@ export async function putDeletion(deletion: Fields<DeletionRecord>): Promise<voi
 
 /** Returns whether the stack of this cluster was deleted, and the cluster has not returned since. */
 export async function isDeleted(): Promise<boolean> {
-  const [deletion, dormant] = await Promise.all([read('deletion'), readDormant()]);
+  const [deletion, dormant] = await Promise.all([readItem('deletion'), readItem('dormant')]);
   return deletion?.returnedAt === undefined && deletion?.dormantToken === (dormant?.token ?? 0);
 }
 
 /** Returns whether the stack of this cluster was deleted, and no bootstrap has found all members healthy since. */
 export async function isReturning(): Promise<boolean> {
-  const deletion = await read('deletion');
+  const deletion = await readItem('deletion');
   return deletion !== null && deletion.returnedAt === undefined;
 }
 
@@ -262,7 +242,7 @@ export async function protectTable(): Promise<void> {
 
 /** Lets another member make a backup: the one that had begun is terminated. */
 export async function endBackup(): Promise<void> {
-  const backup = await readBackup();
+  const backup = await readItem('backup');
   if (backup !== null && backup.busyUntilMs > 0)
     await put('backup', { ...backup, token: backup.token + 1, busyUntilMs: 0 });
 }
@@ -282,7 +262,7 @@ export function replaceDormant(before: DormantRecord | null, data: DormantRecord
 
 /** Sets `accepted` in the item `auth` if that still has this token. Returns whether it was set. */
 export async function markAuthAccepted(token: number, accepted: Acceptance = true): Promise<boolean> {
-  const item = await read('auth');
+  const item = await readItem('auth');
   if (item?.token !== token) return false;
   return put('auth', { ...item, accepted, token: token + 1 }, isUnchanged(item, 'token'));
 }

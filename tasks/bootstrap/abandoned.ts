@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { BootstrapRecord } from '#model/record/record.ts';
 import { hasStoredData } from '#model/rules/bootstrap.ts';
 import { findInstance } from '../aws/instances.ts';
-import { readDormant } from '../aws/record.ts';
+import { readItem } from '../aws/record.ts';
 
 /** EC2's answers are eventually consistent, so it has to repeat that the instances are gone. */
 const repeatAfterMs = 5_000;
@@ -21,5 +21,5 @@ export async function isAbandoned(record: BootstrapRecord): Promise<boolean> {
   };
   if (createdAt !== undefined || !(await areGone())) return false;
   await sleep(repeatAfterMs);
-  return (await areGone()) && !hasStoredData(record, await readDormant());
+  return (await areGone()) && !hasStoredData(record, await readItem('dormant'));
 }

@@ -7,7 +7,7 @@ import { Fault } from '#model/reports/faults.ts';
 import { quorum } from '#model/rules/membership.ts';
 import { environment } from '../aws/environment.ts';
 import { readGroups } from '../aws/group.ts';
-import { readBootstrap, writeStartedOnce } from '../aws/record.ts';
+import { readItem, writeStartedOnce } from '../aws/record.ts';
 import { describeLost } from '../cluster/decide/fullStrength.ts';
 import { readLost } from '../cluster/lostInstances.ts';
 import type { Handler } from '../operations.ts';
@@ -43,6 +43,6 @@ function adviseAfterLostQuorum({ state }: RecordState, others: readonly string[]
 /** A member without a claim counts as foreign once EC2 has forgotten its instance, and would never be removed. */
 export async function claimLostMembers(lost: readonly string[]): Promise<void> {
   if (lost.length === 0) return;
-  const members = (await readBootstrap())?.members ?? [];
+  const members = (await readItem('bootstrap'))?.members ?? [];
   for (const { instanceId, zone } of members) if (lost.includes(instanceId)) await writeStartedOnce(instanceId, zone);
 }

@@ -4,7 +4,7 @@ import { isDormant } from '#model/record/dormant.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { describeCloneAge, describeShortfalls, noSpaceText } from '#model/rules/restoredCluster.ts';
 import { memberHealthyTimeoutMs } from '../aws/environment.ts';
-import { readBootstrap, readDormant } from '../aws/record.ts';
+import { readItem } from '../aws/record.ts';
 import { sendToAgent, startCommand } from '../aws/runCommand.ts';
 import { describeLost } from '../cluster/decide/fullStrength.ts';
 import { failIfLost, unlessLost } from '../cluster/lostInstances.ts';
@@ -20,7 +20,7 @@ import type { DescribeMemberInput } from './tasks.ts';
  */
 export const awaitMemberHealth: Handler<'awaitMemberHealth'> = async (input) => {
   const { member, members, etcdVersion, taskToken } = input;
-  const dormant = await readDormant();
+  const dormant = await readItem('dormant');
   // Agents that record no alarms reject the field.
   const isRestored = isDormant(dormant) || dormant?.alarms !== undefined;
   const started = startCommand(member.instanceId, {
@@ -60,14 +60,14 @@ export const confirmMembership: Handler<'confirmMembership'> = async ({ members,
   await failIfLost(members.map(({ member }) => member));
   const isCreated = record.state === 'created';
   // From a client's first write on, the successor of a lost member joins without waiting for this bootstrap.
-  const mayBeRepaired = lost.length > 0 && (await readBootstrap())?.createdAt !== undefined;
+  const mayBeRepaired = lost.length > 0 && (await readItem('bootstrap'))?.createdAt !== undefined;
   // Operations change the members and the releases of a created cluster. With stored data, members join one by one.
   const hasOthers = mayBeRepaired || (isCreated && record.names.length === 0);
   const isOptional = (name: string): boolean => hasOthers || lost.includes(name);
   const agreement = judgeAgreement(members, isOptional, isCreated);
   if (agreement.verdict === 'disagreed') throw new Fault('MembersDisagree', agreement.reasons.join('; '));
   const { verdict: _, ...membership } = agreement;
-  const dormant = await readDormant();
+  const dormant = await readItem('dormant');
   const warnings = [
     ...(lost.length > 0
       ? [`${describeLost(lost)} during the bootstrap: the agents replace lost members within minutes`]

@@ -16,10 +16,7 @@ import {
   isReturning,
   protectTable,
   putDeletion,
-  readAdoption,
-  readBootstrap,
-  readDormant,
-  readSettings,
+  readItem,
   replaceBootstrap,
   writeBootstrapOnce,
   writeCreatedOnce,
@@ -51,13 +48,13 @@ export const checkRequest: Handler<'checkRequest'> = async ({ request, startTime
  * @throws Fault `BootstrapMemberMissing` as dropLostMembers
  */
 export const readClusterRecord: Handler<'readClusterRecord'> = async () => {
-  const record = await readBootstrap();
-  if (record === null && (await readSettings())?.adopt !== undefined)
+  const record = await readItem('bootstrap');
+  if (record === null && (await readItem('settings'))?.adopt !== undefined)
     throw new Fault(
       'PreflightFailed',
       'the cluster has the setting adopt: start AdoptCluster, or remove the setting to create an empty cluster',
     );
-  if (record?.adopted && !hasReached(await readAdoption(), 'adopted'))
+  if (record?.adopted && !hasReached(await readItem('adoption'), 'adopted'))
     throw new Fault(
       'PreflightFailed',
       'an adoption is under way, or was rolled back: start AdoptCluster with the setting adopt, or delete this stack',
@@ -73,7 +70,7 @@ export const readClusterRecord: Handler<'readClusterRecord'> = async () => {
 
 /** A clone, and a cluster that returns after its deletion, are marked as created before their members have started. */
 async function awaitsFirstStart(): Promise<boolean> {
-  const [dormant, isBack] = await Promise.all([readDormant(), isReturning()]);
+  const [dormant, isBack] = await Promise.all([readItem('dormant'), isReturning()]);
   return isBack || (isDormant(dormant) && dormant.data.key.startsWith(clonesPrefix));
 }
 
@@ -138,7 +135,8 @@ export const writeBootstrapRecord: Handler<'writeBootstrapRecord'> = async ({
   const writtenAt = new Date().toISOString();
   const isSecure = environment('TLS') === 'true';
   // No client works yet, so auth locks none out.
-  const withAuth = isSecure && !isOlderMinor(etcdVersion, firstWithUsers) && (await readSettings())?.auth === true;
+  const withAuth =
+    isSecure && !isOlderMinor(etcdVersion, firstWithUsers) && (await readItem('settings'))?.auth === true;
   const record = {
     cluster,
     item: 'bootstrap',
@@ -151,10 +149,10 @@ export const writeBootstrapRecord: Handler<'writeBootstrapRecord'> = async ({
     ...(isRestored && ({ createdAt: writtenAt, isUnfinished: true } as const)),
     ...(withAuth && { withAuth }),
   } as const;
-  const before = await readBootstrap();
+  const before = await readItem('bootstrap');
   if (before === null) await writeBootstrapOnce(record);
   else if (await isAbandoned(before)) await replaceBootstrap(before, record);
-  const kept = await readBootstrap();
+  const kept = await readItem('bootstrap');
   if (kept === null || (kept.members.length === 0 && !kept.adopted)) {
     throw new Fault(
       'RecordConflict',
@@ -186,7 +184,7 @@ export const markCreated: Handler<'markCreated'> = async ({ execution, membershi
   const at = new Date().toISOString();
   await claimLostMembers(membership.lost ?? []);
   const marked = await writeCreatedOnce(at);
-  const createdAt = (await readBootstrap())?.createdAt;
+  const createdAt = (await readItem('bootstrap'))?.createdAt;
   if (createdAt === undefined) {
     throw new Fault(
       'RecordConflict',
@@ -195,7 +193,7 @@ export const markCreated: Handler<'markCreated'> = async ({ execution, membershi
   }
   // Not earlier: if CloudFormation rolls back the creation, it must be able to delete the table.
   await protectTable();
-  if (await isReturning()) await putDeletion({ dormantToken: (await readDormant())?.token ?? 0, returnedAt: at });
+  if (await isReturning()) await putDeletion({ dormantToken: (await readItem('dormant'))?.token ?? 0, returnedAt: at });
   if (marked) {
     const what = `cluster ${membership.clusterId} created with etcd ${membership.etcdVersion}`;
     await audit(

@@ -4,7 +4,7 @@ import type { IssuedCertificate } from '#model/security/certificates.ts';
 import { passwordSecretName } from '#model/users/declaredUsers.ts';
 import { completeIndex, indexClient, readRevocations, recordClient } from '../aws/authorityRecord.ts';
 import { environment } from '../aws/environment.ts';
-import { audit, readSettings } from '../aws/record.ts';
+import { audit, readItem } from '../aws/record.ts';
 import { homeRegion } from '../aws/regions.ts';
 import { makeCertificate } from './certificate.ts';
 import { type CertificateRefusal, isRefused } from './decide/certificateRefusal.ts';
@@ -38,7 +38,7 @@ export async function signClient(
   const ofKey = { keyHash: hash('sha256', key), ...(asked.renews && { renews: normalizeSerial(asked.renews) }) };
   const ofRevocation = findRevokedKeyRefusal(ofKey, await readRevocations());
   if (ofRevocation !== null) return ofRevocation;
-  const settings = await readSettings();
+  const settings = await readItem('settings');
   const hasPassword = settings?.users?.[name]?.gateway === true;
   const kind = asked.gateway || hasPassword ? { gateway: true } : {};
   const authority = await openOwnAuthority(days);

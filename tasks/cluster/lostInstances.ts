@@ -5,7 +5,7 @@ import { fallBackTo } from '../../agent/host/errors.ts';
 import type { GroupState } from '../aws/group.ts';
 import { readGroups } from '../aws/group.ts';
 import { listInstances } from '../aws/instances.ts';
-import { readLock } from '../aws/record.ts';
+import { readItem } from '../aws/record.ts';
 import { withInstances } from '../lock/decide/lockRules.ts';
 import { amendLock } from '../lock/lease.ts';
 import type { LockHolder } from '../sharedTasks.ts';
@@ -49,7 +49,7 @@ export async function dismissInstance(holder: LockHolder, instanceId: string): P
  * @throws Fault `InstanceLost`
  */
 export async function dismissMember(holder: LockHolder, instanceId: string): Promise<void> {
-  const lock = await readLock();
+  const lock = await readItem('lock');
   if (lock?.allowsRepairs) await failIfLost((lock.instances ?? []).filter((id) => id !== instanceId));
   await dismissInstance(holder, instanceId);
 }

@@ -1,5 +1,5 @@
 import { readGroups } from '../aws/group.ts';
-import { readBootstrap, readRotation, readUpgrade } from '../aws/record.ts';
+import { readItem } from '../aws/record.ts';
 import { readResumableLockFacts } from '../lock/lockHolder.ts';
 import type { ClusterFacts } from './decide/clusterFacts.ts';
 import { stayingIds } from './decide/groupInstances.ts';
@@ -11,10 +11,10 @@ import { surveyMembers } from './queryAgents.ts';
  */
 export async function readFacts(execution: string, timeoutMs?: number, givingUp?: string): Promise<ClusterFacts> {
   const [bootstrap, { lock, holderEnded }, rotation, upgrade, groups] = await Promise.all([
-    readBootstrap(),
+    readItem('bootstrap'),
     readResumableLockFacts(execution),
-    readRotation(),
-    readUpgrade(),
+    readItem('rotation'),
+    readItem('upgrade'),
     readGroups(givingUp),
   ]);
   const surveys = await surveyMembers(stayingIds(groups), execution, timeoutMs);

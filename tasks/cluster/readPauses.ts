@@ -1,10 +1,10 @@
 import { describePause, isInForce, namePauseItem, type ScopedPause, toPause } from '#model/record/pause.ts';
-import { read } from '../aws/record.ts';
+import { readItem } from '../aws/record.ts';
 
 /** Returns the operator's pauses that are in force: that of the cluster, and those of these instances. */
 export async function readPauses(instanceIds: readonly string[] = []): Promise<readonly ScopedPause[]> {
   const pauses = [null, ...instanceIds].map(async (instanceId) => {
-    const item = await read(namePauseItem(instanceId));
+    const item = await readItem(namePauseItem(instanceId));
     const pause = item && toPause(item, Date.now());
     return pause && isInForce(pause, Date.now()) ? [{ ...pause, instanceId }] : [];
   });

@@ -3,14 +3,14 @@
 import type { LogEndRecord } from '#model/record/recoveryRecord.ts';
 import { quorum } from '#model/rules/membership.ts';
 import { regionOfZone } from '#model/rules/regions.ts';
-import { read, readGivenUpRegions, readLogEnd, readSettings } from '../aws/record.ts';
+import { readGivenUpRegions, readItem } from '../aws/record.ts';
 import { listCurrentMembers, type RecordedMembers, type SeenInstance } from './decide/clusterPicture.ts';
 import type { MemberReport } from './decide/memberReports.ts';
 import { type MemberList, maySilentBeQuorum } from './decide/silentVoters.ts';
 
 /** Each agent records its zone before its member is listed. */
 async function readZones(names: readonly string[]): Promise<Readonly<Record<string, string>>> {
-  const claims = await Promise.all(names.map((name) => read(`started#${name}`)));
+  const claims = await Promise.all(names.map((name) => readItem(`started#${name}`)));
   return Object.fromEntries(names.flatMap((name, at) => (claims[at]?.zone ? [[name, claims[at].zone]] : [])));
 }
 
@@ -28,7 +28,7 @@ export async function selectMembersIn(
 const logEndValidMs = 60_000;
 
 export async function readRecentLogEnd(instanceId: string): Promise<LogEndRecord | null> {
-  const end = await readLogEnd(instanceId);
+  const end = await readItem(`log#${instanceId}`);
   return end !== null && Date.now() - Date.parse(end.readAt) < logEndValidMs ? end : null;
 }
 
@@ -61,7 +61,7 @@ export async function mayRegionsBeQuorum(
   const lists = await readMemberLists(reports, recorded);
   const names = [...new Set(lists.flat().map(({ name }) => name))];
   if (lists.length > 0) return maySilentBeQuorum(lists, await selectMembersIn(regions, names));
-  const settings = await readSettings();
+  const settings = await readItem('settings');
   if (settings === null) return true;
   const silent = settings.regions.filter(({ region }) => regions.includes(region));
   return silent.reduce((sum, { members }) => sum + members, 0) >= quorum(settings.members);
@@ -81,5 +81,5 @@ export async function readMemberLists(
 /** An etcd that has restarted without a quorum answers nothing, but its agent remembers the voters. */
 async function readMemberList({ instanceId, description }: MemberReport): Promise<MemberList> {
   const listed = description?.member?.members ?? [];
-  return listed.length > 0 ? listed : toMemberList((await readLogEnd(instanceId))?.voters);
+  return listed.length > 0 ? listed : toMemberList((await readItem(`log#${instanceId}`))?.voters);
 }

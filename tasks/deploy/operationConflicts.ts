@@ -4,7 +4,7 @@ import { isGivenUp } from '#model/record/givenUp.ts';
 import { isLapsedDrill } from '#model/rules/lockRules.ts';
 import { isListedAsRunning } from '../aws/executions.ts';
 import { findGroup } from '../aws/group.ts';
-import { find, readRegionChange, readRotation } from '../aws/record.ts';
+import { find, readItem } from '../aws/record.ts';
 import { homeRegion } from '../aws/regions.ts';
 import { parseFarProperties } from './decide/farPreflights.ts';
 import {
@@ -24,7 +24,7 @@ export async function readOperation(): Promise<Operation | null> {
   const lock = await find('lock');
   if (lock?.holder === undefined || isLapsedDrill(lock, Date.now())) return null;
   const { holder, purpose = 'an operation' } = lock;
-  const [rotation, regionChange] = await Promise.all([readRotation(), readRegionChange()]);
+  const [rotation, regionChange] = await Promise.all([readItem('rotation'), readItem('regions')]);
   return {
     holder,
     purpose,

@@ -11,10 +11,7 @@ import {
   protectTable,
   putDeletion,
   readActiveRegions,
-  readBootstrap,
-  readDormant,
-  readLock,
-  readUpgrade,
+  readItem,
 } from '../aws/record.ts';
 import { isBeingDeleted, stackStatus } from '../aws/stacks.ts';
 import { handler as storeRelease } from '../steps/storeRelease.ts';
@@ -47,7 +44,7 @@ async function hasNoInstance(): Promise<boolean> {
 /** ClusterBootstrap can end without having stored the release. New members would then depend on GitHub. */
 async function storeRunningRelease(): Promise<void> {
   try {
-    const [bootstrap, upgrade] = await Promise.all([readBootstrap(), readUpgrade()]);
+    const [bootstrap, upgrade] = await Promise.all([readItem('bootstrap'), readItem('upgrade')]);
     const version = upgrade?.done.at(-1)?.to ?? upgrade?.from ?? bootstrap?.etcdVersion;
     if (version !== undefined) await storeRelease({ version });
   } catch (error) {
@@ -71,11 +68,11 @@ async function endCluster(bucket: string, keys: readonly string[], status: strin
 
 async function recordDeletion(): Promise<void> {
   // An operation that was under way has been stopped, and would prevent new instances from joining.
-  const { holder, token } = (await readLock()) ?? {};
+  const { holder, token } = (await readItem('lock')) ?? {};
   if (holder !== undefined && token !== undefined) await releaseLock({ execution: holder, token });
-  await putDeletion({ dormantToken: (await readDormant())?.token ?? 0 });
+  await putDeletion({ dormantToken: (await readItem('dormant'))?.token ?? 0 });
   // The rollback of a creation deletes the table next, and only ClusterBootstrap's last step protects it.
-  if ((await readBootstrap())?.isUnfinished) await protectTable();
+  if ((await readItem('bootstrap'))?.isUnfinished) await protectTable();
 }
 
 /**

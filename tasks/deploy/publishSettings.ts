@@ -1,5 +1,5 @@
 import { describeError } from '../../agent/host/errors.ts';
-import { protectTable, putSettings, readAdoption, readBootstrap, readSettings } from '../aws/record.ts';
+import { protectTable, putSettings, readItem } from '../aws/record.ts';
 import { stackStatus } from '../aws/stacks.ts';
 import { settingsFrom } from './decide/clusterSettings.ts';
 import type { CustomResourceEvent, Outcome } from './respond.ts';
@@ -12,7 +12,7 @@ export async function handler(event: CustomResourceEvent): Promise<Outcome> {
   const { ResourceProperties: properties, RequestType } = event;
   const outcome = { physicalId: `settings of ${properties.Cluster}` };
   if (RequestType === 'Delete') return outcome;
-  const [before, adoption] = await Promise.all([readSettings(), readAdoption()]);
+  const [before, adoption] = await Promise.all([readItem('settings'), readItem('adoption')]);
   const settings = settingsFrom(properties, new Date().toISOString(), before, adoption !== null);
   const hasLostUsers = settings.users === undefined && before?.users !== undefined;
   // Without the field, the agents change no user. So a rollback, after which auth stays on, locks out no client.
@@ -25,5 +25,5 @@ export async function handler(event: CustomResourceEvent): Promise<Outcome> {
 
 /** The template lacks the deletion protection that ClusterBootstrap enables, so an update of the table may reset it. */
 async function protectAgain(): Promise<void> {
-  if ((await readBootstrap())?.createdAt !== undefined) await protectTable();
+  if ((await readItem('bootstrap'))?.createdAt !== undefined) await protectTable();
 }

@@ -2,7 +2,7 @@
 import { environment } from '../aws/environment.ts';
 import { findGroup } from '../aws/group.ts';
 import { getParameter } from '../aws/parameters.ts';
-import { readGivenUpRegions, readSettings } from '../aws/record.ts';
+import { readGivenUpRegions, readItem } from '../aws/record.ts';
 import { unlessSilent } from '../aws/silentRegion.ts';
 import { type ListedRegion, parseListedRegions } from '../cluster/decide/regionStacks.ts';
 import { parseFarProperties } from './decide/farPreflights.ts';
@@ -41,7 +41,7 @@ export async function whyRegionsAreRefused(event: CustomResourceEvent): Promise<
   const { OldResourceProperties: old = {}, ResourceProperties: properties } = event;
   if (!properties.Regions) return null;
   const listed = parseListedRegions(properties.Regions, properties.RegionEntries);
-  const recorded = (await readSettings())?.regions;
+  const recorded = (await readItem('settings'))?.regions;
   const before = parseListedRegions(
     old.Regions ?? recorded?.map(({ region }) => region).join() ?? '',
     old.RegionEntries,

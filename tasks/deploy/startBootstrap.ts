@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { isBootstrapFinished } from '#model/rules/bootstrap.ts';
 import { startExecution } from '../aws/executions.ts';
-import { isDeleted, readBootstrap } from '../aws/record.ts';
+import { isDeleted, readItem } from '../aws/record.ts';
 import type { CustomResourceEvent, Outcome } from './respond.ts';
 
 /**
@@ -25,7 +25,7 @@ export async function handler(event: CustomResourceEvent): Promise<Outcome> {
 
 /** If the record cannot be read, the bootstrap counts as finished. */
 function isUnfinished(): Promise<boolean> {
-  return readBootstrap().then(
+  return readItem('bootstrap').then(
     (bootstrap) => !isBootstrapFinished(bootstrap),
     () => false,
   );

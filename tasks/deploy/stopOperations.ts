@@ -1,6 +1,6 @@
 import { isUnderWay } from '#model/record/adoption.ts';
 import { stopExecutions } from '../aws/executions.ts';
-import { readAdoption } from '../aws/record.ts';
+import { readItem } from '../aws/record.ts';
 import { isBeingDeleted, stackStatus } from '../aws/stacks.ts';
 import { emptyGroup } from './emptyGroup.ts';
 import type { CustomResourceEvent, Outcome } from './respond.ts';
@@ -17,7 +17,7 @@ export async function handler(event: CustomResourceEvent): Promise<Outcome> {
   const outcome = { physicalId: 'running-operations' };
   // An update can also delete this resource. Operations then continue.
   if (event.RequestType !== 'Delete' || !isBeingDeleted(await stackStatus(event.StackId))) return outcome;
-  if (isUnderWay(await readAdoption()))
+  if (isUnderWay(await readItem('adoption')))
     throw new Error(
       'an adoption is under way: roll it back or complete it (docs/runbook.md#adoption-halted). Then switch the cluster off, and delete the stack again only when status shows that no disk is needed (docs/deleting.md#if-the-deletion-fails)',
     );

@@ -5,7 +5,7 @@ import { whyRevocationIsIgnored } from '#model/security/revocations.ts';
 import { hasEverRevoked } from '../aws/authorityRecord.ts';
 import { environment } from '../aws/environment.ts';
 import { placedInstances } from '../aws/instanceTypes.ts';
-import { findSettings, readAdoption, readBackup, readBootstrap, readSettings, readTransport } from '../aws/record.ts';
+import { findSettings, readItem } from '../aws/record.ts';
 import { listAddressRefusals } from './decide/addressChange.ts';
 import { adoptionChangeRefusal } from './decide/adoptionDeployment.ts';
 import { parseFarProperties } from './decide/farPreflights.ts';
@@ -64,9 +64,13 @@ async function readStageRefusal(event: CustomResourceEvent): Promise<string | nu
 /** Only the home region judges the addresses. A cluster that is switched off has them too. */
 async function readAddressRefusals(event: CustomResourceEvent): Promise<Refusals> {
   const { OldResourceProperties: old = {}, ResourceProperties: wanted } = event;
-  const settings = wanted.Regions && wanted.HostedZoneName ? await readSettings() : null;
+  const settings = wanted.Regions && wanted.HostedZoneName ? await readItem('settings') : null;
   if (settings === null) return [];
-  const [bootstrap, transport, adoption] = await Promise.all([readBootstrap(), readTransport(), readAdoption()]);
+  const [bootstrap, transport, adoption] = await Promise.all([
+    readItem('bootstrap'),
+    readItem('transport'),
+    readItem('adoption'),
+  ]);
   return listAddressRefusals({ old, wanted, settings, bootstrap, transport, adoption });
 }
 
@@ -76,7 +80,7 @@ async function whyAdoptionIsDisturbed({
 }: CustomResourceEvent): Promise<string | null> {
   const [before, after] = [OldResourceProperties, ResourceProperties].map((one) => JSON.parse(one?.Adoption ?? '{}'));
   const refusal = adoptionChangeRefusal(before, after);
-  if (refusal === null || isUnderWay(await readAdoption())) return refusal;
+  if (refusal === null || isUnderWay(await readItem('adoption'))) return refusal;
   return after.adopt === undefined ? whyAdoptIsNeeded(await readOperation()) : null;
 }
 
@@ -86,7 +90,7 @@ async function whyVolumeIsTooSmall({
 }: CustomResourceEvent): Promise<string | null> {
   const wanted = Number(ResourceProperties.DataVolumeGiB);
   const isLowered = wanted < Number(OldResourceProperties?.DataVolumeGiB);
-  return isLowered ? loweredVolumeRefusal(wanted, (await readBackup())?.last) : null;
+  return isLowered ? loweredVolumeRefusal(wanted, (await readItem('backup'))?.last) : null;
 }
 
 /** The preflight cannot ask the members, so their last backup shows their release. */
@@ -95,7 +99,7 @@ async function whyRevocationsWouldEnd({
   ResourceProperties: wanted,
 }: CustomResourceEvent): Promise<string | null> {
   if (wanted.SeparateHttpPort !== 'true' || old?.SeparateHttpPort === 'true') return null;
-  const version = (await readBackup())?.last?.etcdVersion;
+  const version = (await readItem('backup'))?.last?.etcdVersion;
   const reason = version && whyRevocationIsIgnored({ version, transport: 'tls', hasSeparateHttpPort: true });
   if (!reason || !(await hasEverRevoked())) return null;
   return `client certificates are revoked, but ${reason}. Upgrade, make a backup, and deploy again`;

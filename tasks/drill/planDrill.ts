@@ -3,7 +3,7 @@ import { Fault } from '#model/reports/faults.ts';
 import { environment } from '../aws/environment.ts';
 import { lastLaunchFailure, readPlacement } from '../aws/group.ts';
 import { describeImages } from '../aws/images.ts';
-import { readActiveRegions, readBackup, readTiming } from '../aws/record.ts';
+import { readActiveRegions, readItem } from '../aws/record.ts';
 import { readTemplate } from '../aws/securityGroups.ts';
 import { stayingIds } from '../cluster/decide/groupInstances.ts';
 import { readSettledFacts } from '../cluster/queryAgents.ts';
@@ -21,7 +21,7 @@ export const handler: Handler<'planDrill'> = async ({ execution, request }) => {
   const cluster = environment('CLUSTER');
   const launches = await Promise.all((await readActiveRegions()).map(readLaunchFacts));
   async function readDrillFacts(): Promise<DrillFacts> {
-    const [facts, backup, timing] = await Promise.all([readFacts(execution), readBackup(), readTiming()]);
+    const [facts, backup, timing] = await Promise.all([readFacts(execution), readItem('backup'), readItem('timing')]);
     return { ...facts, backup, timing, launches, nowMs: Date.now() };
   }
   const { facts, problems } = await readSettledFacts(readDrillFacts, (read) => drillProblems(read, request.failure));

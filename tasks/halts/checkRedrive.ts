@@ -3,7 +3,7 @@
 import { oldestUpdatable } from '#model/record/agentRelease.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { readRedrives } from '../aws/executions.ts';
-import { readLock } from '../aws/record.ts';
+import { readItem } from '../aws/record.ts';
 import { isOwnStep, isTakeBack } from '../executions/decide/executionNames.ts';
 import {
   describeNestedRedrive,
@@ -32,7 +32,7 @@ export async function refuseStaleTask({ task, input, execution, redrives, parent
     throw new Fault('Redriven', `${top} was started by a release before ${oldestUpdatable}: start a new execution`);
   if (redrives > 0 && top !== execution) throw new Fault('Redriven', describeNestedRedrive(execution, top));
   if (topRedrives === 0) return;
-  const lock = await readLock();
+  const lock = await readItem('lock');
   if (!hasResumed(lock, top, topRedrives)) throw new Fault('Redriven', describeRefusedRedrive(lock, top));
 }
 
@@ -53,6 +53,6 @@ export async function requireResumable({ execution, input, isAfterLoss }: Redriv
       'Redriven',
       describeNestedRedrive(execution, String(input[parentField]), 'start Maintenance again'),
     );
-  const lock = await readLock();
+  const lock = await readItem('lock');
   if (lock?.holder !== execution) throw new Fault('Redriven', describeRefusedRedrive(lock, execution));
 }

@@ -7,7 +7,7 @@ import { holdsLock, isEstablishedRegion } from '#model/rules/lockRules.ts';
 import { fallBackTo } from '../../agent/host/errors.ts';
 import type { GroupState } from '../aws/group.ts';
 import { readGroups } from '../aws/group.ts';
-import { audit, readLock, readUpgrade } from '../aws/record.ts';
+import { audit, readItem } from '../aws/record.ts';
 import { homeRegion } from '../aws/regions.ts';
 import {
   chooseCheckSeconds,
@@ -56,7 +56,10 @@ async function readLossFacts(
   lock: LockRecord,
   { earlierSilent = [], timeoutMs }: LossQuery = {},
 ): Promise<LossFacts> {
-  const [groups, upgrade] = await Promise.all([readGroups(), lock.purpose === 'RollingUpgrade' ? readUpgrade() : null]);
+  const [groups, upgrade] = await Promise.all([
+    readGroups(),
+    lock.purpose === 'RollingUpgrade' ? readItem('upgrade') : null,
+  ]);
   const askedAtMs = Date.now();
   const instanceIds = groups.flatMap(({ instances }) => instances.map(({ instanceId }) => instanceId));
   const reports = await describeMembers(instanceIds, execution, timeoutMs);
@@ -134,7 +137,7 @@ async function readLoss(holder: LockHolder, lock: LockRecord, failure: Caught): 
  */
 export const findLoss: Handler<'findLoss'> = async (input) => {
   const { execution, token, failure, waitSeconds, pauseSeconds = 0 } = input;
-  const lock = await readLock();
+  const lock = await readItem('lock');
   const found = lock !== null && holdsLock(lock, token) ? await readLoss(input, lock, failure) : null;
   if (found === null) return { continues: false };
   const { what, isSuspected, facts } = found;

@@ -6,14 +6,7 @@ import { formatWays, type HaltFacts, type WayOut } from '../advice/decide/wayOut
 import { describeSilence } from '../advice/decide/waysWithoutRegion.ts';
 import { readTrustedGenerations } from '../aws/authorityRecord.ts';
 import { readGroups } from '../aws/group.ts';
-import {
-  isNeverCreated,
-  readActiveRegions,
-  readAdoption,
-  readRegionChange,
-  readSettings,
-  readUpgrade,
-} from '../aws/record.ts';
+import { isNeverCreated, readActiveRegions, readItem } from '../aws/record.ts';
 import { isSymptomOfLoss } from '../cluster/decide/fullStrength.ts';
 import { areSwitchedOff, switchedOffText } from '../cluster/decide/groupInstances.ts';
 import { readAlarmStates } from '../cluster/readAlarmStates.ts';
@@ -35,11 +28,11 @@ const unreadAlarms: AlarmFacts = { firing: [], hasUnreadAlarms: true };
 export async function readHaltFacts(lock: LockRecord, execution: string): Promise<HaltFacts> {
   const [upgrade, regionChange, members, alarms = unreadAlarms, adoption, trustedGenerations, operation] =
     await Promise.all([
-      readUpgrade(),
-      readRegionChange(),
+      readItem('upgrade'),
+      readItem('regions'),
       readSeenCluster(execution),
       lock.purpose === 'RollingUpgrade' ? readInTime(readAlarms()) : quietAlarms,
-      lock.purpose === 'AdoptCluster' ? readAdoption() : null,
+      lock.purpose === 'AdoptCluster' ? readItem('adoption') : null,
       lock.purpose === 'RotateCertificateAuthority' ? readInTime(readTrustedGenerations()) : undefined,
       readInTime(readHaltedOperation(lock)),
     ]);
@@ -83,7 +76,7 @@ export function readWaysOut(lock: LockRecord, execution: string): Promise<readon
 }
 
 async function readAlarms(): Promise<AlarmFacts> {
-  const gate = (await readSettings())?.alarmGate;
+  const gate = (await readItem('settings'))?.alarmGate;
   if (gate === undefined) return quietAlarms;
   const { firing, unknown } = await readAlarmStates(gate.alarms);
   return { firing, hasUnreadAlarms: unknown !== null };

@@ -5,7 +5,7 @@ import { fallBackTo } from '../../agent/host/errors.ts';
 import { adoptionInput } from '../adoption/decide/adoptionRequest.ts';
 import { type HaltedOperation, omitFields } from '../advice/decide/wayOut.ts';
 import { readStart } from '../aws/executions.ts';
-import { readArchive, readDormant, readRecovering, readTransport } from '../aws/record.ts';
+import { readItem } from '../aws/record.ts';
 import type { MachineInput } from '../input/machineInput.ts';
 import { recoveryInput } from '../recovery/decide/recoveryRequest.ts';
 import { rotationInput } from '../rotation/decide/rotationRequest.ts';
@@ -38,8 +38,12 @@ async function readHaltedInput({ holder = '', purpose = '' }: LockRecord): Promi
 }
 
 async function readProgress({ purpose }: LockRecord): Promise<HaltedOperation> {
-  if (purpose === 'MigrateToTls') return { transport: await readTransport() };
+  if (purpose === 'MigrateToTls') return { transport: await readItem('transport') };
   if (purpose !== 'RecoverCluster') return {};
-  const [recovering, dormant, archive] = await Promise.all([readRecovering(), readDormant(), readArchive()]);
+  const [recovering, dormant, archive] = await Promise.all([
+    readItem('recovering'),
+    readItem('dormant'),
+    readItem('archive'),
+  ]);
   return { recovery: { recovering, dormant, archive } };
 }

@@ -3,7 +3,7 @@
 import type { Description } from '../../agent/protocol.ts';
 import type { HaltFacts } from '../advice/decide/wayOut.ts';
 import { findSilence } from '../advice/decide/waysWithoutRegion.ts';
-import { readActiveRegions, readDormant, readSettings } from '../aws/record.ts';
+import { readActiveRegions, readItem } from '../aws/record.ts';
 import { SilentRegion } from '../aws/silentRegion.ts';
 import type { SeenCluster } from '../cluster/decide/clusterPicture.ts';
 import { listReports } from '../cluster/decide/instanceFacts.ts';
@@ -20,14 +20,14 @@ export async function readSeenCluster(
 ): Promise<Pick<HaltFacts, 'reports' | 'silence'> & { readonly seen: SeenCluster }> {
   const regions = await readActiveRegions();
   const [settings, { groups, ...found }] = await Promise.all([
-    regions.length > 1 ? readSettings() : null,
+    regions.length > 1 ? readItem('settings') : null,
     readInstances(regions, (instanceId, region) => describeInTime(instanceId, region, execution)),
   ]);
   const intended = settings?.regions?.filter(({ region }) => regions.includes(region)) ?? 'unknown';
   // After the instances, because the last member records its stored data before its instance ends.
   const [recorded, dormant] = await Promise.all([
     readInTime(readRecordedMembers(found.group.instances)),
-    readInTime(readDormant()),
+    readInTime(readItem('dormant')),
   ]);
   const seen: SeenCluster = { ...found, ...(regions.length > 1 && { regions: intended }), recorded, dormant };
   const layout = groups.map(({ region, desired }) => ({ region, members: desired }));

@@ -4,7 +4,7 @@ import { Fault } from '#model/reports/faults.ts';
 import { holdsLock } from '#model/rules/lockRules.ts';
 import type { CommandEnvelope, CommandName } from '../../agent/protocol.ts';
 import { environment } from '../aws/environment.ts';
-import { readLock, replaceLock } from '../aws/record.ts';
+import { readItem, replaceLock } from '../aws/record.ts';
 import { startCommand } from '../aws/runCommand.ts';
 import { referToAgentLog } from '../executions/decide/agentLog.ts';
 import { withRedrives } from '../executions/decide/commandIds.ts';
@@ -21,7 +21,7 @@ export async function renewLease(
   { execution, token, leaseSeconds, pauseSeconds = 0 }: LockHolder,
   change: (lock: LockRecord) => LockRecord = (lock) => lock,
 ): Promise<LockRecord> {
-  const before = await readLock();
+  const before = await readItem('lock');
   const leaseUntilMs = Date.now() + (leaseSeconds + pauseSeconds) * 1000;
   const mine = before !== null && before.holder === execution && before.token === token;
   if (mine && (await replaceLock(before, { ...change(before), leaseUntilMs }))) return before;
@@ -37,7 +37,7 @@ export async function renewLease(
  * @throws Fault as renewLease
  */
 export async function amendLock(holder: LockHolder, change: (lock: LockRecord) => LockRecord): Promise<void> {
-  const lock = await readLock();
+  const lock = await readItem('lock');
   if (lock !== null && holdsLock(lock, holder.token) && isDeepStrictEqual(change(lock), lock)) return;
   await renewLease(holder, change);
 }

@@ -1,7 +1,7 @@
 import type { LockRecord } from '#model/record/record.ts';
 import { freed } from '#model/rules/lockRules.ts';
 import { hasEnded } from '../aws/executions.ts';
-import { readLock } from '../aws/record.ts';
+import { readItem } from '../aws/record.ts';
 import { mayTakeOver } from './decide/lockRules.ts';
 
 /** The lock, as it concerns an execution that wants to take it. */
@@ -25,5 +25,5 @@ export async function readResumableLockFacts(execution: string): Promise<LockFac
 }
 
 export async function readLockFacts(execution: string): Promise<LockFacts> {
-  return lockFactsOf(await readLock(), execution);
+  return lockFactsOf(await readItem('lock'), execution);
 }

@@ -2,7 +2,7 @@
 
 import type { Items } from '#model/record/items.ts';
 import { Fault } from '#model/reports/faults.ts';
-import { type OperationRecord, read, writeOperation } from '../aws/record.ts';
+import { type OperationRecord, readItem, writeOperation } from '../aws/record.ts';
 
 type Item = OperationRecord['item'];
 
@@ -21,7 +21,7 @@ const names: Readonly<Record<Item, string>> = {
  * @throws Fault `RecordConflict` if there is none
  */
 export async function readOwnRecord<Name extends Item>(item: Name, token: number): Promise<Items[Name]> {
-  const record = await read(item);
+  const record = await readItem(item);
   if (record?.token === token) return record;
   throw new Fault('RecordConflict', `the cluster record no longer contains the ${names[item]} with token ${token}`);
 }

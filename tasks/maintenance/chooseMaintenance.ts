@@ -3,7 +3,7 @@ import { describePause } from '#model/record/pause.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { metricNamespace } from '#model/reports/metrics.ts';
 import { environment, maintenanceSettings } from '../aws/environment.ts';
-import { audit, putMaintenance, readBackup, readMaintenance } from '../aws/record.ts';
+import { audit, putMaintenance, readItem } from '../aws/record.ts';
 import { readPauses } from '../cluster/readPauses.ts';
 import { parentField } from '../input/machineInput.ts';
 import type { Handler } from '../operations.ts';
@@ -28,7 +28,7 @@ import { takeBackOrStop } from './takeBack.ts';
  */
 export const handler: Handler<'chooseMaintenance'> = async ({ execution, run, tried }) => {
   const { patchEtcd } = maintenanceSettings();
-  const [before, backup, stop] = await Promise.all([readMaintenance(), readBackup(), readStop(patchEtcd)]);
+  const [before, backup, stop] = await Promise.all([readItem('maintenance'), readItem('backup'), readStop(patchEtcd)]);
   if (stop !== null && tried.length > 0) return takeBackOrStop({ execution, run, tried }, stop);
   const { cluster, facts } = await check(execution, before);
   const crashStop = tried.includes('patch') ? await stopIfPatchCrashes(execution, cluster) : null;

@@ -1,7 +1,7 @@
 /** Finds a crash on a patch whose upgrade this Maintenance has finished or abandoned. It runs only between its steps. */
 
 import type { Stop } from '#model/record/maintenanceRecord.ts';
-import { read, readUpgrade } from '../aws/record.ts';
+import { readItem } from '../aws/record.ts';
 import { isOwnStep } from '../executions/decide/executionNames.ts';
 import type { PreflightFacts } from '../rotation/decide/rotationPreflight.ts';
 import { findCrashingPatch } from '../upgrade/decide/revival.ts';
@@ -13,7 +13,7 @@ export async function stopIfPatchCrashes(
   { lock, groups, reports }: PreflightFacts,
 ): Promise<Stop | null> {
   if (lock?.holder !== undefined) return null;
-  const [upgrade, runs] = await Promise.all([readUpgrade(), read('maintenance-runs')]);
+  const [upgrade, runs] = await Promise.all([readItem('upgrade'), readItem('maintenance-runs')]);
   if (upgrade === null || !isOwnStep(upgrade.execution)) return null;
   const size = groups.reduce((sum, { desiredCapacity }) => sum + desiredCapacity, 0);
   const patch = findCrashingPatch(upgrade, reports, size);

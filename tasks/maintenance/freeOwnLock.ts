@@ -1,6 +1,6 @@
 import { maintenanceSettings } from '../aws/environment.ts';
 import { hasEnded } from '../aws/executions.ts';
-import { readLock } from '../aws/record.ts';
+import { readItem } from '../aws/record.ts';
 import { isOwnStep } from '../executions/decide/executionNames.ts';
 import { explain } from '../executions/decide/explainError.ts';
 import type { Handler } from '../operations.ts';
@@ -24,7 +24,7 @@ export const handler: Handler<'freeOwnLock'> = async ({ execution, run, progress
   const { failure } = progress;
   const round = { execution, works: !run.dryRun, patchEtcd, failure };
   const stop = await recordStop(round);
-  const lock = await readLock();
+  const lock = await readItem('lock');
   if (lock?.holder === undefined || !isOwnStep(lock.holder) || !(await hasEnded(lock.holder))) return { freed: false };
   const held = { execution: lock.holder, token: lock.token, leaseSeconds: 60 };
   if (lock.purpose === 'RollingUpgrade') {

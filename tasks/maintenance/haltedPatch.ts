@@ -4,7 +4,7 @@ import { isOfHolder } from '#model/record/lockHolder.ts';
 import type { Stop } from '#model/record/maintenanceRecord.ts';
 import type { LockRecord } from '#model/record/record.ts';
 import { readGroups } from '../aws/group.ts';
-import { readSettings, readUpgrade } from '../aws/record.ts';
+import { readItem } from '../aws/record.ts';
 import { listAlarmProblems } from '../cluster/decide/alarmStates.ts';
 import { stayingIds } from '../cluster/decide/groupInstances.ts';
 import { describeMembers, retryTransientProblems } from '../cluster/queryAgents.ts';
@@ -22,7 +22,7 @@ const readWithinMs = 20_000;
  * @param error as in `HaltedPatch`
  */
 export async function checkHaltedPatch(held: LockHolder, lock: LockRecord, error: string): Promise<Stop | null> {
-  const upgrade = await readUpgrade();
+  const upgrade = await readItem('upgrade');
   if (upgrade === null || !isOfHolder(upgrade, lock) || upgrade.from === upgrade.to) return null;
   const patch = { from: upgrade.from, to: upgrade.to };
   // A member can be in an election, or a few exits away from a crash loop.
@@ -40,6 +40,6 @@ export async function checkHaltedPatch(held: LockHolder, lock: LockRecord, error
 }
 
 async function readAlarmProblems(): Promise<readonly string[]> {
-  const gate = (await readSettings())?.alarmGate;
+  const gate = (await readItem('settings'))?.alarmGate;
   return gate === undefined ? [] : listAlarmProblems(await readAlarmStates(gate.alarms));
 }

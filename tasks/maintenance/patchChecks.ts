@@ -1,7 +1,7 @@
 /** Checks a patch release that is due against the application. */
 
 import { warnOfClientEffects } from '#model/versions/clientEffects.ts';
-import { readSettings, readUpgrade } from '../aws/record.ts';
+import { readItem } from '../aws/record.ts';
 import {
   listAlarmProblems,
   warnOfMissingData,
@@ -22,7 +22,7 @@ export interface PatchChecks {
 export async function checkPatch(facts: MaintenanceFacts, jobs: readonly Job[]): Promise<PatchChecks> {
   const to = jobs.find(({ name }) => name === 'patch')?.input.to;
   if (to === undefined) return { skipsFor: [], warnings: [] };
-  const { alarmGate } = (await readSettings()) ?? {};
+  const { alarmGate } = (await readItem('settings')) ?? {};
   const states = alarmGate && (await readAlarmStates(alarmGate.alarms));
   return {
     skipsFor: (states ? listAlarmProblems(states) : []).map((problem) => `etcd ${to} is skipped, because ${problem}`),
@@ -39,6 +39,6 @@ export async function checkPatch(facts: MaintenanceFacts, jobs: readonly Job[]):
 
 /** Returns whether the last upgrade was abandoned before its last bake time had passed. */
 export async function lacksBakeTime(): Promise<boolean> {
-  const upgrade = await readUpgrade();
+  const upgrade = await readItem('upgrade');
   return upgrade?.bakeSeconds !== undefined && upgrade.current !== undefined;
 }

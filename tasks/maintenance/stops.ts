@@ -5,7 +5,7 @@ import type { MaintenanceRuns, Stop } from '#model/record/maintenanceRecord.ts';
 import type { UpgradeRecord } from '#model/record/record.ts';
 import { maintenanceSettings } from '../aws/environment.ts';
 import { readEnd } from '../aws/executions.ts';
-import { audit, read, readLock, readUpgrade, replaceMaintenanceRuns } from '../aws/record.ts';
+import { audit, readItem, replaceMaintenanceRuns } from '../aws/record.ts';
 import { readPauses } from '../cluster/readPauses.ts';
 import { isOwnStep } from '../executions/decide/executionNames.ts';
 import { explain, namesStop } from '../executions/decide/explainError.ts';
@@ -15,7 +15,7 @@ import { findReturnStop, listHarmfulPatchStops, stopInForce, stopText } from './
 type Runs = Omit<MaintenanceRuns, 'cluster' | 'item'>;
 
 async function readRuns(): Promise<Runs> {
-  const { cluster: _, item: __, ...runs } = (await read('maintenance-runs')) ?? { working: [] };
+  const { cluster: _, item: __, ...runs } = (await readItem('maintenance-runs')) ?? { working: [] };
   return runs;
 }
 
@@ -35,7 +35,7 @@ function auditStop(who: string, stop: Stop): Promise<unknown> {
 
 /** A stopped Maintenance records nothing, so the stop is read from Step Functions. */
 async function findStop(runs: Runs, patchEtcd: boolean, known: readonly Stop[] = []) {
-  const [lock, upgrade] = await Promise.all([readLock(), readUpgrade()]);
+  const [lock, upgrade] = await Promise.all([readItem('lock'), readItem('upgrade')]);
   const executions = [...runs.working, ...[lock?.holder ?? ''].filter(isOwnStep)];
   const ends = await Promise.all(executions.map(readEnd));
   const stops = executions.flatMap((execution, index): Stop[] => {

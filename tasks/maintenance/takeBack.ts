@@ -6,7 +6,7 @@ import type { LockRecord, UpgradeRecord } from '#model/record/record.ts';
 import { Fault } from '#model/reports/faults.ts';
 import type { WayOut } from '../advice/decide/wayOut.ts';
 import { readGroups } from '../aws/group.ts';
-import { readLock, readUpgrade } from '../aws/record.ts';
+import { readItem } from '../aws/record.ts';
 import { stayingIds } from '../cluster/decide/groupInstances.ts';
 import { readPauses } from '../cluster/readPauses.ts';
 import { isTakeBack } from '../executions/decide/executionNames.ts';
@@ -26,10 +26,10 @@ export async function takeBackOrStop(
   { execution, run, tried }: Choice['input'],
   stop: Stop,
 ): Promise<Choice['output']> {
-  const lock = await readLock();
+  const lock = await readItem('lock');
   const stopWith = (...sentences: string[]) =>
     new Fault('MaintenanceStopped', [stopText(stop), ...sentences].join('. '));
-  if (tried.includes('takeBack')) throw stopWith(describeResult(await readUpgrade()));
+  if (tried.includes('takeBack')) throw stopWith(describeResult(await readItem('upgrade')));
   const isHalted = lock?.purpose === 'RollingUpgrade' && tried.at(-1) === 'patch';
   if (!isHalted && stop.returnsTo === undefined) throw stopWith();
   if (isHalted && listHarmfulPatchStops(lock).length === 0)

@@ -1,6 +1,6 @@
 import { logIfProgrammingError } from '../../agent/host/errors.ts';
 import { setDesiredCapacity } from '../aws/group.ts';
-import { readRotation } from '../aws/record.ts';
+import { readItem } from '../aws/record.ts';
 import { writeOwnRecord } from '../lock/operationRecord.ts';
 import { findUnrestoredRotation } from '../rotation/decide/rotationRecord.ts';
 import type { LockHolder } from '../sharedTasks.ts';
@@ -19,7 +19,7 @@ export async function beginGivingUp(holder: LockHolder, region: string): Promise
  * region keeps the instance that the rotation has added, with which the plan has counted.
  */
 async function endHaltedRotation({ token }: LockHolder): Promise<void> {
-  const rotation = findUnrestoredRotation(await readRotation());
+  const rotation = findUnrestoredRotation(await readItem('rotation'));
   if (rotation === null) return;
   await writeOwnRecord({ ...rotation, token, restoredAt: new Date().toISOString() });
 }

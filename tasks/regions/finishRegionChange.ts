@@ -1,7 +1,7 @@
 import { defaultTiming } from '#model/process/timing.ts';
 import type { RegionChangeRecord } from '#model/record/record.ts';
 import { readGroups } from '../aws/group.ts';
-import { audit, readSettings, readTiming } from '../aws/record.ts';
+import { audit, readItem } from '../aws/record.ts';
 import { regions } from '../aws/regions.ts';
 import { warnOfZones } from '../cluster/decide/zones.ts';
 import { listedRegions } from '../cluster/listedRegions.ts';
@@ -22,7 +22,7 @@ export const handler: Handler<'finishRegionChange'> = async (input) => {
   const groups = await readGroups();
   const zones = warnOfZones(groups);
   const layout = buildLayout(record, regions(), groups);
-  const { heartbeatIntervalMs, electionTimeoutMs, roundTripMs } = (await readTiming()) ?? {
+  const { heartbeatIntervalMs, electionTimeoutMs, roundTripMs } = (await readItem('timing')) ?? {
     ...defaultTiming,
     roundTripMs: 0,
   };
@@ -30,7 +30,7 @@ export const handler: Handler<'finishRegionChange'> = async (input) => {
   const ended = await endRegionChange(record, execution, 'ended');
   const change = { ...record, layout, regions: listedRegions() };
   const next = record.givesUp
-    ? listStepsAfterGivingUp(change, (await readSettings())?.copyRegion)
+    ? listStepsAfterGivingUp(change, (await readItem('settings'))?.copyRegion)
     : listNextSteps(change);
   const report = { ...ended, layout, abandoned: false, timing, done: steps, next, ...zones };
   return withSummary(report, summarizeResult(report));

@@ -4,7 +4,7 @@ import { environment } from '../aws/environment.ts';
 import type { GroupState } from '../aws/group.ts';
 import { readGroup } from '../aws/group.ts';
 import type { RegionNetwork } from '../aws/networks.ts';
-import { readGivenUpRegions, readRegionChange, readSettings, readTiming } from '../aws/record.ts';
+import { readGivenUpRegions, readItem } from '../aws/record.ts';
 import { regions } from '../aws/regions.ts';
 import { unlessSilent } from '../aws/silentRegion.ts';
 import { toReports } from '../cluster/decide/clusterFacts.ts';
@@ -46,9 +46,9 @@ export const handler: Handler<'planRegionChange'> = async ({ execution, request 
   const cluster = environment('CLUSTER');
   if (request.action === 'abandon') return checkAndPlanAbandonment(execution);
   const [record, timing, settings, givenUp] = await Promise.all([
-    readRegionChange(),
-    readTiming(),
-    readSettings(),
+    readItem('regions'),
+    readItem('timing'),
+    readItem('settings'),
     readGivenUpRegions(),
   ]);
   const recorded = { cluster, regions: regions(), execution, record, timing, settings };
@@ -117,7 +117,7 @@ async function planGivingUp(
  * and regions.
  */
 async function checkAndPlanAbandonment(execution: string): Promise<RegionChangePlan> {
-  const [{ lock, holderEnded }, record] = await Promise.all([readResumableLockFacts(execution), readRegionChange()]);
+  const [{ lock, holderEnded }, record] = await Promise.all([readResumableLockFacts(execution), readItem('regions')]);
   const lockedBy = lockProblems({ lock, holderEnded });
   if (lockedBy.length > 0) throw refuse(lockedBy);
   const halted = record !== null && record.endedAt === undefined;

@@ -4,7 +4,7 @@ import type { RegionChangeRecord } from '#model/record/record.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { environment, memberHealthyTimeoutMs } from '../aws/environment.ts';
 import { readGroup, readGroups, setDesiredCapacity } from '../aws/group.ts';
-import { audit, putTiming, readLock, readRegionChange, readTiming } from '../aws/record.ts';
+import { audit, putTiming, readItem } from '../aws/record.ts';
 import { stayingIds, stayingInstances } from '../cluster/decide/groupInstances.ts';
 import { listedNames, type MemberReport } from '../cluster/decide/memberReports.ts';
 import { failIfLost, readPlannedGroups } from '../cluster/lostInstances.ts';
@@ -33,7 +33,7 @@ import { readMembership, terminateUnjoined } from './terminateUnjoined.ts';
 export const beginRegionChange: Handler<'beginRegionChange'> = async (input) => {
   const { execution, token, plan } = input;
   await renewLease(input);
-  const before = await readRegionChange();
+  const before = await readItem('regions');
   const now = new Date().toISOString();
   const record = before?.token === token ? before : buildBegunChange(before, plan, { execution, token, now });
   if (plan.action === 'add') await readmitRegion(input, plan.second);
@@ -93,14 +93,16 @@ export const changeTiming: Handler<'changeTiming'> = async (input) => {
   const judged = judgeRoundTrips(measured, maxRoundTripMs, plan?.knownRoundTripMs);
   if (judged.verdict === 'unfit') {
     // A lost instance answers no measurement, however near its region is.
-    await failIfLost([...new Set([...((await readLock())?.instances ?? []), ...measured.map(({ member }) => member)])]);
+    await failIfLost([
+      ...new Set([...((await readItem('lock'))?.instances ?? []), ...measured.map(({ member }) => member)]),
+    ]);
     throw new Fault('RegionsTooFar', judged.problems.join('; '));
   }
   await renewLease(input, (lock) => ({ ...lock, allowsRestarts: true }));
   const { roundTripMs } = judged;
   const groups = await readPlannedGroups(input);
   const reports = await describeMembers(stayingIds(groups), execution);
-  const timing = withoutShortening(judged.timing, await readTiming(), reports);
+  const timing = withoutShortening(judged.timing, await readItem('timing'), reports);
   const cluster = environment('CLUSTER');
   const writtenAt = new Date().toISOString();
   await putTiming({ cluster, item: 'timing', ...timing, roundTripMs, writtenAt, writtenBy: execution });
@@ -177,5 +179,5 @@ export const disableRegion: Handler<'disableRegion'> = async (input) => {
  */
 export const checkRegionRedrive: Handler<'checkRegionRedrive'> = async (input) => {
   await requireResumable(input);
-  return buildRedrivenRequest(input, await readRegionChange());
+  return buildRedrivenRequest(input, await readItem('regions'));
 };

@@ -5,7 +5,7 @@ import { environment } from '../aws/environment.ts';
 import type { GroupState } from '../aws/group.ts';
 import { readGroups } from '../aws/group.ts';
 import { privateAddresses } from '../aws/instances.ts';
-import { putTiming, readBootstrap, readTiming } from '../aws/record.ts';
+import { putTiming, readItem } from '../aws/record.ts';
 import { startCommand } from '../aws/runCommand.ts';
 import { stayingInstances } from '../cluster/decide/groupInstances.ts';
 import { failIfLost, unlessLost } from '../cluster/lostInstances.ts';
@@ -75,7 +75,7 @@ const anyMs = 5_000;
  */
 export const recordTiming: Handler<'recordTiming'> = async ({ execution, measured, found = [] }) => {
   const cluster = environment('CLUSTER');
-  const begun = (await readBootstrap()) === null ? null : await readTiming();
+  const begun = (await readItem('bootstrap')) === null ? null : await readItem('timing');
   if (begun !== null) {
     const { heartbeatIntervalMs, electionTimeoutMs, roundTripMs } = begun;
     return { heartbeatIntervalMs, electionTimeoutMs, roundTripMs, members: [] };

@@ -11,7 +11,7 @@ import type { GroupState } from '../aws/group.ts';
 import { readGroup, resumeProcesses, suspendProcesses } from '../aws/group.ts';
 import { describeImages, readImage, readNewestImage, writeImage } from '../aws/images.ts';
 import { listInstances } from '../aws/instances.ts';
-import { audit, readActiveRegions, readRotation } from '../aws/record.ts';
+import { audit, readActiveRegions, readItem } from '../aws/record.ts';
 import { stayingIds } from '../cluster/decide/groupInstances.ts';
 import { renewLease } from '../lock/lease.ts';
 import { writeOwnRecord } from '../lock/operationRecord.ts';
@@ -101,7 +101,7 @@ export async function acceptImage(region: string, member: string, who: string, t
 /** Returns a handler that first takes back the image of a trial whose task has crashed. */
 export function withTrialCleanUp<Input extends LockHolder, Output>(handler: (input: Input) => Promise<Output>) {
   return async (input: Input): Promise<Output> => {
-    if ((await readRotation())?.newImage && hasWindow()) {
+    if ((await readItem('rotation'))?.newImage && hasWindow()) {
       await renewLease(input);
       await Promise.all((await readActiveRegions()).map((region) => launchProven(region)));
     }

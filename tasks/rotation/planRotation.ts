@@ -1,7 +1,7 @@
 import { Fault } from '#model/reports/faults.ts';
 import { environment, maintenanceSettings } from '../aws/environment.ts';
 import { readGroups } from '../aws/group.ts';
-import { readBootstrap, readRotation, readSettings } from '../aws/record.ts';
+import { readItem } from '../aws/record.ts';
 import type { DrainFacts } from '../cluster/decide/regionExposure.ts';
 import { describeMembers, readSettledFacts } from '../cluster/queryAgents.ts';
 import { readResumableLockFacts } from '../lock/lockHolder.ts';
@@ -36,15 +36,15 @@ export const handler: Handler<'planRotation'> = async ({ execution, request }) =
 };
 
 export async function readDrainFacts(): Promise<DrainFacts> {
-  const { loadBalancer, recordTtlSeconds } = (await readSettings()) ?? {};
+  const { loadBalancer, recordTtlSeconds } = (await readItem('settings')) ?? {};
   return { recordTtlSeconds, hasLoadBalancer: loadBalancer !== undefined };
 }
 
 export async function readRotationFacts(execution: string): Promise<PreflightFacts> {
   const [bootstrap, { lock, holderEnded }, rotation, groups] = await Promise.all([
-    readBootstrap(),
+    readItem('bootstrap'),
     readResumableLockFacts(execution),
-    readRotation(),
+    readItem('rotation'),
     readGroups(),
   ]);
   const reports = await describeMembers(listSettledInAllGroups(rotation, groups), execution);

@@ -2,7 +2,7 @@ import type { RotationRecord } from '#model/record/rotationRecord.ts';
 import { environment } from '../aws/environment.ts';
 import type { GroupState } from '../aws/group.ts';
 import { readGroup, readGroups, resumeProcesses, setDesiredCapacity, terminateInstance } from '../aws/group.ts';
-import { audit, readLock, readRotation } from '../aws/record.ts';
+import { audit, readItem } from '../aws/record.ts';
 import { unlessSilent } from '../aws/silentRegion.ts';
 import { stayingIds } from '../cluster/decide/groupInstances.ts';
 import { warnOfZones } from '../cluster/decide/zones.ts';
@@ -19,7 +19,7 @@ import type { RotationReport } from './tasks.ts';
 /** Restores the processes and the desired capacity of the group, also after a rotation that crashed. */
 export const handler: Handler<'restoreGroup'> = async (input) => {
   await renewLease(input);
-  const stored = await readRotation();
+  const stored = await readItem('rotation');
   const at = new Date().toISOString();
   const cluster = environment('CLUSTER');
   if (stored === null) return { cluster, reason: '', beganAt: at, endedAt: at, replaced: [] };
@@ -76,7 +76,7 @@ export async function restoreGroup(
   group: GroupState,
 ): Promise<Restoration> {
   const { region } = group;
-  const lock = await readLock();
+  const lock = await readItem('lock');
   const restoration = planRestoration(record, group, lock?.instances);
   await resumeProcesses(region, restoration.resume);
   // A recovery has stopped all members, and has stored their data.

@@ -9,7 +9,7 @@ import {
   suspendProcesses,
   terminateInstance as terminateInGroup,
 } from '../aws/group.ts';
-import { audit, readRotation } from '../aws/record.ts';
+import { audit, readItem } from '../aws/record.ts';
 import { clampCapacity, stayingIds } from '../cluster/decide/groupInstances.ts';
 import { dismissInstance, dismissMember, failIfSwitchedOff, readPlannedGroups } from '../cluster/lostInstances.ts';
 import { requireResumable } from '../halts/checkRedrive.ts';
@@ -27,7 +27,7 @@ import { removeSurplus } from './restoreGroup.ts';
 export const beginRotation: Handler<'beginRotation'> = async (input) => {
   const { execution, token, request, resumedFrom } = input;
   const { replans } = await renewLease(input, (lock) => ({ instances: [], ...lock, allowsRepairs: true }));
-  const [before, groups] = await Promise.all([readRotation(), readGroups()]);
+  const [before, groups] = await Promise.all([readItem('rotation'), readGroups()]);
   const now = new Date().toISOString();
   const resumes = before !== null && before.beganAt === resumedFrom;
   const begin = { cluster: environment('CLUSTER'), execution, token, now, request, resumes };

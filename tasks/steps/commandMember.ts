@@ -1,5 +1,5 @@
 import type { FaultName } from '#model/reports/faults.ts';
-import { readLock } from '../aws/record.ts';
+import { readItem } from '../aws/record.ts';
 import { watchMembers } from '../halts/continueAfterLoss.ts';
 import { readInTime } from '../halts/readInTime.ts';
 import { startUnderLock } from '../lock/lease.ts';
@@ -21,7 +21,7 @@ export const commandMember: typeof startUnderLock = async (task, instanceId, com
   );
   if ((await readInTime(isUnreachable, usualDeliveryMs)) === false) return started;
   try {
-    const lock = await readInTime(readLock());
+    const lock = await readInTime(readItem('lock'));
     if (lock) await watchMembers(task, lock, queryTimeoutMs);
   } catch (error) {
     // An agent that has the command finishes the state itself.

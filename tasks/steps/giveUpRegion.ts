@@ -4,13 +4,13 @@
  */
 
 import { environment } from '../aws/environment.ts';
-import { audit, readGivenUpRegions, readRotation } from '../aws/record.ts';
+import { audit, readGivenUpRegions, readItem } from '../aws/record.ts';
 import { writeOwnRecord } from '../lock/operationRecord.ts';
 import type { LockHolder } from '../sharedTasks.ts';
 
 /** Idempotent. The caller has checked that the voters of the region are no quorum. */
 export async function giveUpRegion(holder: LockHolder, region: string): Promise<void> {
-  const rotation = await readRotation();
+  const rotation = await readItem('rotation');
   // Its group will never be restored, and later operations must not wait for that.
   if (rotation?.region === region && rotation.restoredAt === undefined)
     await writeOwnRecord({ ...rotation, token: holder.token, restoredAt: new Date().toISOString() });

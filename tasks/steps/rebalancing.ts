@@ -9,7 +9,7 @@ import { holdsLock } from '#model/rules/lockRules.ts';
 import type { GroupState } from '../aws/group.ts';
 import { resumeProcesses, suspendProcesses } from '../aws/group.ts';
 import { namePassingError } from '../aws/passingErrors.ts';
-import { readActiveRegions, readLock, replaceLock } from '../aws/record.ts';
+import { readActiveRegions, readItem, replaceLock } from '../aws/record.ts';
 import { homeRegion } from '../aws/regions.ts';
 import { renewLease } from '../lock/lease.ts';
 import { writeOwnRecord } from '../lock/operationRecord.ts';
@@ -51,7 +51,7 @@ async function noteSuspension(holder: LockHolder, regions: readonly string[]): P
  * @throws Error if Auto Scaling refuses it
  */
 export async function resumeRebalancing({ token }: Pick<LockHolder, 'token'>): Promise<void> {
-  const lock = await readLock();
+  const lock = await readItem('lock');
   if (lock?.rebalancingSuspendedIn === undefined || !holdsLock(lock, token)) return;
   const { rebalancingSuspendedIn, ...resumed } = lock;
   // A deployment can have removed the second region since.

@@ -9,7 +9,7 @@ import { isOfMaintenance, summarizeFailedStep, summarizeHalt } from '../advice/d
 import { environment } from '../aws/environment.ts';
 import { hasEnded } from '../aws/executions.ts';
 import { readGroups } from '../aws/group.ts';
-import { audit, readLock, replaceLock } from '../aws/record.ts';
+import { audit, readItem, replaceLock } from '../aws/record.ts';
 import { listDeparted } from '../cluster/decide/fullStrength.ts';
 import { areSwitchedOff } from '../cluster/decide/groupInstances.ts';
 import { addStoringFailure, explain, withoutLockAdvice } from '../executions/decide/explainError.ts';
@@ -30,7 +30,7 @@ export const takeLock: Handler<'takeLock'> = async (request) => {
   const { execution, purpose } = request;
   const cluster = environment('CLUSTER');
   for (let attempt = 1; ; attempt++) {
-    const before = await readLock();
+    const before = await readItem('lock');
     const { lock, holderEnded } = await lockFactsOf(before, execution);
     const nowMs = Date.now();
     const after = buildLock(lock, { ...request, cluster, nowMs, holderEnded });
@@ -72,7 +72,7 @@ async function auditTaken(
 
 /** Releases the lock if this holder has it with this token. Otherwise nothing changes. */
 export const releaseLock: Handler<'releaseLock'> = async ({ execution, token }) => {
-  const before = await readLock();
+  const before = await readItem('lock');
   if (before?.holder === execution && before.token === token) await freeLock(before, execution, before.purpose ?? '');
   return { released: true };
 };
@@ -93,7 +93,7 @@ export const explainFailure: Handler<'explainFailure'> = async ({ failure, halti
   const explanation = await explainSwitchOff(addStoringFailure(explain(failure), stateInput?.notStored));
   // Maintenance reports the halt of a step whose lock it has freed since.
   if (halting === undefined) return explainSilence({ ...explanation, cause: withoutLockAdvice(explanation.cause) });
-  const lock = await readInTime(readLock());
+  const lock = await readInTime(readItem('lock'));
   if (isNested) return { ...explanation, summary: summarizeFailedStep(halting, explanation, lock) };
   const [withSilence, groups, ways] = await Promise.all([
     explainSilence(explanation),

@@ -3,7 +3,7 @@ import { Fault } from '#model/reports/faults.ts';
 import { clusterTransport } from '#model/security/transport.ts';
 import { environment, memberHealthyTimeoutMs } from '../aws/environment.ts';
 import { readGroups } from '../aws/group.ts';
-import { audit, readBootstrap, readTransport } from '../aws/record.ts';
+import { audit, readItem } from '../aws/record.ts';
 import { stayingIds } from '../cluster/decide/groupInstances.ts';
 import { failIfSwitchedOff } from '../cluster/lostInstances.ts';
 import { readSettledFacts, retryTransientProblems, surveyMembers } from '../cluster/queryAgents.ts';
@@ -47,8 +47,8 @@ export const planTlsMigration: Handler<'planTlsMigration'> = async ({ execution,
 async function planAbandonment(execution: string, cluster: string): Promise<MigrationPlan> {
   const [{ lock, holderEnded }, record, bootstrap] = await Promise.all([
     readLockFacts(execution),
-    readTransport(),
-    readBootstrap(),
+    readItem('transport'),
+    readItem('bootstrap'),
   ]);
   const lockedBy = lockProblems({ lock, holderEnded });
   if (lockedBy.length > 0) throw new Fault('PreflightFailed', lockedBy.join('; '));
@@ -64,7 +64,7 @@ async function planAbandonment(execution: string, cluster: string): Promise<Migr
 export const beginTlsMigration: Handler<'beginTlsMigration'> = async (input) => {
   const { execution, token, request, plan } = input;
   await renewLease(input);
-  const before = await readTransport();
+  const before = await readItem('transport');
   if (before?.token === token) return { beganAt: before.beganAt };
   const now = new Date().toISOString();
   const { from, to } = plan;

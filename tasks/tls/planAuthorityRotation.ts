@@ -1,6 +1,6 @@
 import { Fault } from '#model/reports/faults.ts';
 import { environment } from '../aws/environment.ts';
-import { readSettings } from '../aws/record.ts';
+import { readItem } from '../aws/record.ts';
 import { isUpdateUnfinished, stackStatus } from '../aws/stacks.ts';
 import type { AuthorityState } from '../certificates/tasks.ts';
 import { readSettledFacts } from '../cluster/queryAgents.ts';
@@ -33,7 +33,7 @@ export const handler: Handler<'planAuthorityRotation'> = async ({ execution, req
 };
 
 async function mayDeploymentRollBack(): Promise<boolean> {
-  const stackId = (await readSettings())?.stackId;
+  const stackId = (await readItem('settings'))?.stackId;
   return stackId !== undefined && isUpdateUnfinished(await stackStatus(stackId));
 }
 

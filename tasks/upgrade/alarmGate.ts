@@ -5,7 +5,7 @@ import type { UpgradeRecord } from '#model/record/record.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { fallBackTo } from '../../agent/host/errors.ts';
 import { readGroups } from '../aws/group.ts';
-import { readSettings, readUpgrade } from '../aws/record.ts';
+import { readItem } from '../aws/record.ts';
 import {
   listAlarmProblems,
   nameAlarms,
@@ -69,7 +69,7 @@ export async function gatePlan(
  */
 export const checkAlarms: Handler<'checkAlarms'> = async (input) => {
   const lock = await renewLease(input);
-  const [record, settings] = await Promise.all([readOwnRecord('upgrade', input.token), readSettings()]);
+  const [record, settings] = await Promise.all([readOwnRecord('upgrade', input.token), readItem('settings')]);
   const { bakeSeconds } = record;
   const alarms = settings?.alarmGate?.alarms;
   if (bakeSeconds === undefined || alarms === undefined)
@@ -123,7 +123,7 @@ export const checkAlarmsAndStrength: Handler<'checkStrength'> = async (input) =>
 
 /** Notes an alarm that fires after a step has failed for another reason, before the next check. */
 export async function recordLateAlarm(holder: LockHolder): Promise<void> {
-  const [record, settings] = await Promise.all([readGatedUpgrade(holder), readSettings()]);
+  const [record, settings] = await Promise.all([readGatedUpgrade(holder), readItem('settings')]);
   if (record === null || settings?.alarmGate === undefined) return;
   const { firing } = await readAlarmStates(settings.alarmGate.alarms);
   if (firing.length > 0) await recordHalt(holder, record, firing);
@@ -131,7 +131,7 @@ export async function recordLateAlarm(holder: LockHolder): Promise<void> {
 
 /** Returns the holder's upgrade if it is in a hop with bake times, or null. */
 async function readGatedUpgrade({ token }: LockHolder): Promise<UpgradeRecord | null> {
-  const record = await readUpgrade();
+  const record = await readItem('upgrade');
   const isGated = record?.token === token && record.bakeSeconds !== undefined && record.current !== undefined;
   return isGated && record.endedAt === undefined ? record : null;
 }

@@ -3,7 +3,7 @@
 import { Fault } from '#model/reports/faults.ts';
 import { isOlderMinor } from '#model/versions/versions.ts';
 import { readGroups } from '../aws/group.ts';
-import { readBootstrap, readUpgrade } from '../aws/record.ts';
+import { readItem } from '../aws/record.ts';
 import { stayingIds } from '../cluster/decide/groupInstances.ts';
 import { retryTransientProblems, surveyMembers } from '../cluster/queryAgents.ts';
 import type { Handler } from '../operations.ts';
@@ -15,7 +15,7 @@ import type { Hop } from './tasks.ts';
 import { refuseLateV2Clients } from './v2Clients.ts';
 
 export async function readHopCheck(hop: Hop): Promise<SurveyCheck> {
-  const [bootstrap, upgrade] = await Promise.all([readBootstrap(), readUpgrade()]);
+  const [bootstrap, upgrade] = await Promise.all([readItem('bootstrap'), readItem('upgrade')]);
   const unused = { lock: null, holderEnded: false, rotation: null, groups: [], releases: [] };
   return (surveys) => checkHopConditions({ ...unused, bootstrap, upgrade, surveys }, hop);
 }
@@ -28,7 +28,7 @@ const queryTimeoutMs = 10_000;
  * @throws Fault as checkHopConditions, refuseLateV2Clients and chooseInstance
  */
 export const checkAndChooseInstance: Handler<'chooseInstance'> = async (input) => {
-  const upgrade = await readUpgrade();
+  const upgrade = await readItem('upgrade');
   const { from = '', to = '', back } = upgrade?.current ?? {};
   if (upgrade === null || back || !isOlderMinor(from, to)) return chooseInstance(input);
   await refuseLateV2Clients(upgrade, input.execution);

@@ -6,7 +6,7 @@
 import { holdsLock } from '#model/rules/lockRules.ts';
 import { compareVersions } from '#model/versions/versions.ts';
 import { readGroups } from '../aws/group.ts';
-import { readLock, readUpgrade } from '../aws/record.ts';
+import { readItem } from '../aws/record.ts';
 import { mayContinueAfter } from '../cluster/decide/fullStrength.ts';
 import { stayingIds } from '../cluster/decide/groupInstances.ts';
 import { surveyMembers } from '../cluster/queryAgents.ts';
@@ -22,7 +22,7 @@ const queryTimeoutMs = 20_000;
 
 /** Returns the members that a new plan of the holder would revive. */
 export async function readMembersToRevive({ execution, token }: LockHolder): Promise<readonly string[]> {
-  const upgrade = await readUpgrade();
+  const upgrade = await readItem('upgrade');
   if (upgrade?.token !== token || upgrade.current === undefined) return [];
   if (!upgrade.current.back && compareVersions(upgrade.current.to, upgrade.current.from) >= 0) return [];
   const groups = await readGroups();
@@ -35,7 +35,7 @@ export async function readMembersToRevive({ execution, token }: LockHolder): Pro
  * @throws Fault as findLoss
  */
 export const findCrashesOrLoss: Handler<'findLoss'> = async (input) => {
-  const lock = await readLock();
+  const lock = await readItem('lock');
   const mayContinue = lock !== null && holdsLock(lock, input.token) && mayContinueAfter(explain(input.failure), lock);
   const crashing = mayContinue ? await readMembersToRevive(input) : [];
   if (crashing.length === 0) return findLoss(input);

@@ -3,7 +3,7 @@
 import type { UpgradeRecord } from '#model/record/record.ts';
 import { isOlderMinor } from '#model/versions/versions.ts';
 import { readGroups } from '../aws/group.ts';
-import { readRotation } from '../aws/record.ts';
+import { readItem } from '../aws/record.ts';
 import { stayingIds } from '../cluster/decide/groupInstances.ts';
 import { healthProblems, listVoters } from '../cluster/decide/memberReports.ts';
 import { describeMembers } from '../cluster/queryAgents.ts';
@@ -39,7 +39,7 @@ export const allowJoiningAs: Handler<'allowJoiningAs'> = async (input) => {
   const { execution, token, hop } = input;
   const as = chooseJoinStart(hop);
   await renewLease(input, (lock) => ({ ...lock, allowsJoining: true, joinAs: as }));
-  const [record, rotation] = await Promise.all([readOwnRecord('upgrade', token), readRotation()]);
+  const [record, rotation] = await Promise.all([readOwnRecord('upgrade', token), readItem('rotation')]);
   return { execution, token, upgradesLater: as.version !== hop.to, ...planAdmission(hop, record, rotation) };
 };
 
@@ -55,7 +55,7 @@ export const stopJoining: Handler<'stopJoining'> = async (input) => {
  */
 export const restoreGroup: Handler<'restoreGroup'> = async (input) => {
   const lock = await renewLease(input);
-  const rotation = findUnrestoredRotation(await readRotation());
+  const rotation = findUnrestoredRotation(await readItem('rotation'));
   if (rotation === null) return restoreWholeGroup(input);
   await moveSuspensionToLock(input, rotation);
   const isAfterLoss = input.failure !== undefined && (await isLossReported(lock, input.failure));
@@ -67,7 +67,7 @@ export const restoreGroup: Handler<'restoreGroup'> = async (input) => {
 
 /** Removes a surplus member that was kept for the quorum. Returns a warning if the group is still not restored. */
 export async function restoreGroupAtEnd(holder: LockHolder, isAbandoned: boolean): Promise<readonly string[]> {
-  const isRestored = async (): Promise<boolean> => findUnrestoredRotation(await readRotation()) === null;
+  const isRestored = async (): Promise<boolean> => findUnrestoredRotation(await readItem('rotation')) === null;
   if (await isRestored()) return [];
   // An abandonment has just tried it.
   if (!isAbandoned) await restoreGroup(holder);
@@ -82,7 +82,7 @@ export async function restoreGroupAtEnd(holder: LockHolder, isAbandoned: boolean
  * or a recovery may need the surplus member. Every way out of the halt restores the group then.
  */
 export async function restoreGroupIfHealthy(holder: LockHolder): Promise<void> {
-  if (findUnrestoredRotation(await readRotation()) === null) return;
+  if (findUnrestoredRotation(await readItem('rotation')) === null) return;
   const reports = (await readInTime(describeMembers(stayingIds(await readGroups()), holder.execution))) ?? [];
   const voters = reports.filter(({ instanceId }) => listVoters(reports).includes(instanceId));
   if (voters.length > 0 && healthProblems(voters).length === 0) await restoreGroup(holder);

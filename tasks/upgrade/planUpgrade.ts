@@ -2,7 +2,7 @@ import { Fault } from '#model/reports/faults.ts';
 import { fallBackTo } from '../../agent/host/errors.ts';
 import { readHasRevocations } from '../aws/authorityRecord.ts';
 import { environment } from '../aws/environment.ts';
-import { readBackup, readMaintenance, readSettings, readUpgrade } from '../aws/record.ts';
+import { readItem } from '../aws/record.ts';
 import { stayingIds } from '../cluster/decide/groupInstances.ts';
 import { readSettledFacts } from '../cluster/queryAgents.ts';
 import { readFacts } from '../cluster/readFacts.ts';
@@ -28,7 +28,7 @@ import { refuseV2Clients } from './v2Clients.ts';
 export const handler: Handler<'planUpgrade'> = async ({ execution, request }) => {
   const cluster = environment('CLUSTER');
   if (request.action === 'abandon') return checkAndPlanAbandonment(execution, cluster);
-  const { loadBalancer, recordTtlSeconds, flags = [], alarmGate } = (await readSettings()) ?? {};
+  const { loadBalancer, recordTtlSeconds, flags = [], alarmGate } = (await readItem('settings')) ?? {};
   const hasLoadBalancer = loadBalancer !== undefined;
   // Unknown: only a release that would ignore them is refused.
   const hasRevocations = await readHasRevocations().catch(fallBackTo(true));
@@ -40,7 +40,7 @@ export const handler: Handler<'planUpgrade'> = async ({ execution, request }) =>
   // A resumed or reversed upgrade may start with an unhealthy member. Each agent checks the other members itself.
   const passing = request.action === 'upgrade' ? problems.passing : [];
   const all = [...problems.lasting, ...passing];
-  const { last } = (await readBackup()) ?? {};
+  const { last } = (await readItem('backup')) ?? {};
   const planned = planUpgrade(facts, request, cluster, last === undefined ? null : { key: last.key, at: last.at });
   if (planned.verdict === 'refused' && facts.surveys.every(({ survey }) => survey !== null))
     throw new Fault('UpgradeNotPossible', `cluster ${cluster}: ${[...planned.reasons, ...all].join('; ')}`);
@@ -48,7 +48,7 @@ export const handler: Handler<'planUpgrade'> = async ({ execution, request }) =>
     throw new Fault('PreflightFailed', `cluster ${cluster} cannot be upgraded now: ${all.join('; ')}`);
   if (planned.verdict === 'refused')
     throw new Fault('UpgradeNotPossible', `cluster ${cluster}: ${planned.reasons.join('; ')}`);
-  const found = isOwnStep(execution) ? (await readMaintenance())?.releases : undefined;
+  const found = isOwnStep(execution) ? (await readItem('maintenance'))?.releases : undefined;
   const plan = withWarnings(planned.plan, warnOfWaitingPatch(planned.plan.to, found ?? {}));
   const gated = await gatePlan(plan, { execution, request }, facts, alarmGate);
   // After a redrive or a lost instance, the hop's own watch is enough.
@@ -59,7 +59,7 @@ export const handler: Handler<'planUpgrade'> = async ({ execution, request }) =>
 
 /** Plans to abandon a halted upgrade. It needs no answer from members, so that it works in every state of them. */
 async function checkAndPlanAbandonment(execution: string, cluster: string): Promise<UpgradePlan> {
-  const [{ lock, holderEnded }, upgrade] = await Promise.all([readResumableLockFacts(execution), readUpgrade()]);
+  const [{ lock, holderEnded }, upgrade] = await Promise.all([readResumableLockFacts(execution), readItem('upgrade')]);
   const lockedBy = lockProblems({ lock, holderEnded });
   if (lockedBy.length > 0) throw new Fault('PreflightFailed', `cluster ${cluster}: ${lockedBy.join('; ')}`);
   const planned = planAbandonment({ lock, upgrade }, cluster);

@@ -4,7 +4,7 @@ import type { UpgradeRecord } from '#model/record/record.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { environment } from '../aws/environment.ts';
 import { readGroups } from '../aws/group.ts';
-import { audit, readUpgrade } from '../aws/record.ts';
+import { audit, readItem } from '../aws/record.ts';
 import { warnOfMissingData } from '../cluster/decide/alarmStates.ts';
 import { warnOfZones } from '../cluster/decide/zones.ts';
 import { chooseInputTimeMs } from '../executions/decide/executionNames.ts';
@@ -30,14 +30,14 @@ import { refuseLateV2Clients } from './v2Clients.ts';
 /** @throws InputFault */
 export const checkUpgrade: Handler<'checkUpgrade'> = async (input) => {
   const request = upgradeInput.read(input.request, chooseInputTimeMs(input.execution, Date.now()));
-  return request.action === 'resume' ? withRecordedPause(request, await readUpgrade()) : request;
+  return request.action === 'resume' ? withRecordedPause(request, await readItem('upgrade')) : request;
 };
 
 /** Records the target, so that another execution can resume the upgrade after a crash. Idempotent. */
 export const beginUpgrade: Handler<'beginUpgrade'> = async (input) => {
   const { execution, token, request, plan } = input;
   await renewLease(input, (lock) => ({ ...lock, ...(request.pauseBetweenHops && { pausesBetweenHops: true }) }));
-  const before = await readUpgrade();
+  const before = await readItem('upgrade');
   // An abandonment releases the lock at once, and must work while a region does not answer.
   const open = (record: UpgradeRecord) => request.action === 'abandon' || setRepairs(input, record);
   if (before?.token === token) {
@@ -72,7 +72,7 @@ export const awaitHealthyCluster: Handler<'awaitHealthyCluster'> = async ({ hop,
 /** @throws Fault `TimeIsUp` after the input's `until`; as chooseNextMember, checkHopConditions and refuseLateV2Clients */
 export const chooseMember: Handler<'chooseMember'> = async (input) => {
   const early = findEarlyChoice(input, Date.now());
-  const [check, stored] = await Promise.all([readHopCheck(input.hop), readUpgrade()]);
+  const [check, stored] = await Promise.all([readHopCheck(input.hop), readItem('upgrade')]);
   const next = await chooseNextMember(input, { ...upgradeTo(input.hop), check }, early);
   if (stored !== null && input.hop.watchesV2Clients) await refuseLateV2Clients(stored, input.execution);
   const record = stored && (await withPauseAsEnd(stored, next.step === 'done' ? [] : [next.member]));
@@ -105,7 +105,7 @@ export const recordHop: Handler<'recordHop'> = async (input) => {
 export const finishUpgrade: Handler<'finishUpgrade'> = async (input) => {
   const { execution, token, abandoned } = input;
   await renewLease(input);
-  if (abandoned && (await readUpgrade())?.token !== token) return nothingBegun();
+  if (abandoned && (await readItem('upgrade'))?.token !== token) return nothingBegun();
   const record = await readOwnRecord('upgrade', token);
   const groupWarnings = await restoreGroupAtEnd(input, abandoned);
   const endedAt = record.endedAt ?? new Date().toISOString();
@@ -146,5 +146,5 @@ const summarized = (report: Omit<UpgradeReport, 'summary'>): UpgradeReport =>
  */
 export const checkUpgradeRedrive: Handler<'checkUpgradeRedrive'> = async (input) => {
   await requireResumable(input);
-  return buildRedrivenRequest(input, await readUpgrade());
+  return buildRedrivenRequest(input, await readItem('upgrade'));
 };

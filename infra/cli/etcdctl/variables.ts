@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { clientUrl } from '#model/dns/addresses.ts';
-import { readTransport } from '../../../tasks/aws/record.ts';
+import { readItem } from '../../../tasks/aws/record.ts';
 import { readSmallFile } from '../../package/smallFile.ts';
 import { type IdentityFiles, identityFiles } from '../clientCertificate/issue.ts';
 import { type ClusterLocation, commandFor } from '../shared/clusterLocation.ts';
@@ -48,7 +48,7 @@ async function endpointsOf(outputs: Outputs, { of, member }: Choice): Promise<st
   useForTasks(outputs);
   const lasting = 'data' in of ? localEndpoints(of.data)?.join() : outputs.ClientEndpoints;
   // The output follows the setting `tls`, which MigrateToTls does not change.
-  const settled = (await readTransport().catch(() => null))?.settled;
+  const settled = (await readItem('transport').catch(() => null))?.settled;
   const isSecure =
     settled === undefined || settled === 'both'
       ? (lasting ?? outputs.ClientEndpoints)?.startsWith('https:')

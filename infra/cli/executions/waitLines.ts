@@ -1,6 +1,6 @@
 /** Shows what a long step waits for. The history of an execution has no event during it, so this queries the agents. */
 
-import { read, readLock, readSettings } from '../../../tasks/aws/record.ts';
+import { readItem } from '../../../tasks/aws/record.ts';
 import { readRegionGroup } from '../../../tasks/cluster/readInstances.ts';
 import { getMachineName, isOwnStep } from '../../../tasks/executions/decide/executionNames.ts';
 import { awaitsBackup, isBakeState, isPauseState } from '../../../workflows/states/stateNames.ts';
@@ -60,16 +60,16 @@ export function createWaitLines(readWait: ReadWait, screen: Pick<Screen, 'say'>,
 
 /** Needs the variables of `useForTasks`. Returns null unless the execution, or its step, holds the lock. */
 export async function readWaitOf(execution: string, outputs: Outputs): Promise<ShownWait | null> {
-  const lock = await readLock();
+  const lock = await readItem('lock');
   if (lock?.holder === undefined) return null;
   if (lock.holder !== execution && !(getMachineName(execution) === 'Maintenance' && isOwnStep(lock.holder)))
     return null;
   // The command of Maintenance does not see the states of a hop.
   if (lock.bake) return { text: `${describeBakeTime(lock.bake)}, until ${lock.bake.endsAt}`, isBlocked: false };
-  const regions = (await readSettings())?.regions?.map(({ region }) => region) ?? [process.env.AWS_REGION ?? ''];
+  const regions = (await readItem('settings'))?.regions?.map(({ region }) => region) ?? [process.env.AWS_REGION ?? ''];
   process.env.REGIONS = regions.join();
   const groups = await Promise.all(regions.map((region) => readRegionGroup(region, output(outputs, 'GroupName'))));
-  const drained = getDrainedInstance(await read('membership'), Date.now());
+  const drained = getDrainedInstance(await readItem('membership'), Date.now());
   const instances = groups
     .flatMap((group) => group.instances)
     .map(async (one) => ({

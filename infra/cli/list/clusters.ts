@@ -4,7 +4,7 @@ import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { DescribeRegionsCommand, EC2Client } from '@aws-sdk/client-ec2';
 import pMap from 'p-map';
 import type { Problem } from '#model/reports/problems.ts';
-import { readItem } from '../../../tasks/aws/items.ts';
+import { readItemOf } from '../../../tasks/aws/items.ts';
 import { tableName } from '../../cdk/names.ts';
 import { callerArn } from '../clientCertificate/ask.ts';
 import { say } from '../shared/invocation.ts';
@@ -67,7 +67,7 @@ export async function listClusters(
 async function readCluster({ name: stack, region, cluster, outputs }: HomeStack): Promise<Listed> {
   const { TableName = tableName(cluster) } = outputs;
   say(`Reading ${stack} in ${region}`);
-  const backup = await readItem(new DynamoDBClient({ region }), TableName, cluster, 'backup').catch(() => null);
+  const backup = await readItemOf(new DynamoDBClient({ region }), TableName, cluster, 'backup').catch(() => null);
   const { stdout, stderr } = await statusOf(stack, region);
   const known = { cluster, stack, region, lastBackupAt: backup?.last?.at ?? null };
   if (stdout === '')

@@ -8,7 +8,7 @@ import {
 } from '@aws-sdk/client-cloudwatch-logs';
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { getLogGroupName, getTasksLogGroupName, logStreamPrefix } from '#model/reports/logLines.ts';
-import { readItem } from '../../../tasks/aws/items.ts';
+import { readItemOf } from '../../../tasks/aws/items.ts';
 import { say } from '../shared/invocation.ts';
 import { type Outputs, output } from '../shared/outputs.ts';
 
@@ -86,7 +86,7 @@ interface OtherRegion {
 async function findOtherRegions(outputs: Outputs): Promise<Set<OtherRegion>> {
   if (outputs.MultiregionMigrationArn === undefined) return new Set();
   const [table, cluster] = [output(outputs, 'TableName'), output(outputs, 'ClusterName')];
-  const [, ...others] = (await readItem(new DynamoDBClient({}), table, cluster, 'settings'))?.regions ?? [];
+  const [, ...others] = (await readItemOf(new DynamoDBClient({}), table, cluster, 'settings'))?.regions ?? [];
   return new Set(
     others.map(({ region }, at) => ({
       name: `${region}, the ${at === 0 ? 'second' : 'third'} region`,

@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DescribeExecutionCommand, SFNClient } from '@aws-sdk/client-sfn';
-import { readBackup } from '../../../tasks/aws/record.ts';
+import { readItem } from '../../../tasks/aws/record.ts';
 import { readPauseWarnings } from '../../../tasks/cluster/readPauses.ts';
 import { awaitsBackup, isSuccessorState } from '../../../workflows/states/stateNames.ts';
 import { createBackupProgress } from '../executions/backupProgress.ts';
@@ -74,7 +74,7 @@ export function execute(request: Request, outputs: Outputs): Promise<Result> {
   const screen = screenOn(process.stderr);
   return watching(request, outputs, screen, async (states, { arn: executionArn, startedAtMs }) => {
     const lines = createStateLines(screen, startedAtMs, isQuiet(request, screen));
-    const showBackup = createBackupProgress(readBackup, screen, startedAtMs);
+    const showBackup = createBackupProgress(() => readItem('backup'), screen, startedAtMs);
     const showWait = createWaitLines(() => readWaitOf(executionArn, outputs), screen, startedAtMs);
     const ended = await followNested(states, executionArn, lines.see, () => {
       showBackup(awaitsBackup(lines.last()), Date.now());

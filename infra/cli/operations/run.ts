@@ -1,7 +1,7 @@
 /** Asks, starts a state machine, and shows its progress and its result. */
 import { DescribeExecutionCommand, SFNClient } from '@aws-sdk/client-sfn';
 import { fallBackTo } from '../../../agent/host/errors.ts';
-import { readLock, readSettings } from '../../../tasks/aws/record.ts';
+import { readItem } from '../../../tasks/aws/record.ts';
 import { isRelativeTime } from '../../../tasks/input/timeReaders.ts';
 import type { RecoveryPlan } from '../../../tasks/recovery/tasks.ts';
 import { stateNames } from '../../../workflows/states/stateNames.ts';
@@ -67,7 +67,7 @@ export async function operate(request: Request, outputs: Outputs): Promise<numbe
 async function checkAgainstSettings(request: Request): Promise<void> {
   const { checkForCluster }: Operation = operations[request.name];
   if (checkForCluster === undefined || request.watch !== null) return;
-  const settings = await readSettings().catch(fallBackTo(null));
+  const settings = await readItem('settings').catch(fallBackTo(null));
   if (settings !== null) refuseByOptions(request, () => checkForCluster(request.input, settings));
 }
 
@@ -117,7 +117,7 @@ async function showFailure(request: Request, result: Result, outputs: Outputs): 
   const { name, input, json } = request;
   const typed = typedFor(request);
   // The result is more important than the advice on the lock.
-  const isHalted = input.dryRun !== true && (await readLock().catch(() => null))?.holder === result.execution;
+  const isHalted = input.dryRun !== true && (await readItem('lock').catch(() => null))?.holder === result.execution;
   const ways = isHalted ? await readWayLines({ execution: result.execution, outputs }, typed) : [];
   if (isForPerson(json)) {
     const kind = isHalted ? 'halted' : input.dryRun === true || isRefused(result) ? 'refused' : 'failed';
@@ -130,7 +130,7 @@ async function showFailure(request: Request, result: Result, outputs: Outputs): 
 
 /** @throws Fault `InvalidInput` if no execution of this machine holds the lock */
 async function haltedInput({ machine }: Request): Promise<Input> {
-  const { holder: executionArn, purpose } = (await readLock()) ?? {};
+  const { holder: executionArn, purpose } = (await readItem('lock')) ?? {};
   if (executionArn === undefined || purpose !== machine)
     throw refusal(`--resume: no execution of ${machine} holds the lock. Run the command with its first options again`);
   const { input = '{}' } = await new SFNClient({}).send(new DescribeExecutionCommand({ executionArn }));

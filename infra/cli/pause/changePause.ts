@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beginPause, describeForAudit, type PauseRequest, type ScopedPause } from '#model/record/pause.ts';
 import { hasEnded } from '../../../tasks/aws/executions.ts';
-import { audit, putPause, readActiveRegions, readLock, readSettings } from '../../../tasks/aws/record.ts';
+import { audit, putPause, readActiveRegions, readItem } from '../../../tasks/aws/record.ts';
 import { readRegionGroup } from '../../../tasks/cluster/readInstances.ts';
 import { readPauses } from '../../../tasks/cluster/readPauses.ts';
 import { callerArn } from '../clientCertificate/ask.ts';
@@ -59,13 +59,13 @@ export async function changePause({ instanceIds, ...request }: Request, outputs:
 }
 
 async function readRunningOperation(): Promise<Pick<PauseChange, 'operation'>> {
-  const { holder, purpose = 'an operation' } = (await readLock()) ?? {};
+  const { holder, purpose = 'an operation' } = (await readItem('lock')) ?? {};
   return holder === undefined || (await hasEnded(holder)) ? {} : { operation: { machine: purpose, execution: holder } };
 }
 
 /** A region that does not answer must not keep the other agents from being paused. */
 async function listInstances(outputs: Outputs): Promise<{ instances: string[]; unread: PauseChange['unconfirmed'] }> {
-  const settings = await readSettings().catch(adviseOnRecord);
+  const settings = await readItem('settings').catch(adviseOnRecord);
   process.env.REGIONS = (settings?.regions?.map(({ region }) => region) ?? [process.env.AWS_REGION ?? '']).join();
   const regions = await readActiveRegions().catch(adviseOnRecord);
   const groups = await Promise.allSettled(

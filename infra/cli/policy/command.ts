@@ -1,6 +1,6 @@
 /** `etcd-appliance policy`: prints the IAM policy with which an operator reads or operates a cluster. */
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
-import { readItem } from '../../../tasks/aws/items.ts';
+import { readItemOf } from '../../../tasks/aws/items.ts';
 import { choice, readOption } from '../../../tasks/input/readers.ts';
 import { type OperatedCluster, operatorAccesses, operatorPolicy } from '../../cdk/operatorPolicies.ts';
 import { clusterOptions, clusterUsage, locationOf } from '../shared/clusterLocation.ts';
@@ -44,7 +44,7 @@ export function parse(args: readonly string[]): Invocation {
 async function readOperatedCluster(outputs: Outputs): Promise<OperatedCluster> {
   const cluster = output(outputs, 'ClusterName');
   const [, partition = '', , home = '', account = ''] = output(outputs, 'ClusterBootstrapArn').split(':');
-  const settings = await readItem(new DynamoDBClient({}), output(outputs, 'TableName'), cluster, 'settings');
+  const settings = await readItemOf(new DynamoDBClient({}), output(outputs, 'TableName'), cluster, 'settings');
   if (settings === null)
     throw new Error(
       'the cluster record lacks the settings: change recordTtlSeconds and deploy, which writes them again',

@@ -1,7 +1,7 @@
 /** Measures how long the load balancer keeps using a member that has deregistered itself. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DescribeTargetHealthCommand, ElasticLoadBalancingV2Client } from '@aws-sdk/client-elastic-load-balancing-v2';
-import { readSettings } from '../../../tasks/aws/record.ts';
+import { readItem } from '../../../tasks/aws/record.ts';
 import { patient } from './account.ts';
 import type { Cluster } from './cluster.ts';
 
@@ -9,7 +9,7 @@ const pollMs = 2_000;
 
 /** Runs an operation that stops members, and watches the targets meanwhile if the cluster has a load balancer. */
 export async function watchingDrains(cluster: Cluster, operation: () => Promise<unknown>): Promise<void> {
-  const TargetGroupArn = (await readSettings())?.loadBalancer?.targetGroupArn;
+  const TargetGroupArn = (await readItem('settings'))?.loadBalancer?.targetGroupArn;
   let hasEnded = false;
   const watched =
     TargetGroupArn &&

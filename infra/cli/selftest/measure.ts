@@ -5,7 +5,7 @@ import {
   ListResourceRecordSetsCommand,
   Route53Client,
 } from '@aws-sdk/client-route-53';
-import { readSettings } from '../../../tasks/aws/record.ts';
+import { readItem } from '../../../tasks/aws/record.ts';
 import { describeAgent } from '../status/read/describeAgent.ts';
 import { patient } from './account.ts';
 import { timeText } from './beliefs.ts';
@@ -17,7 +17,7 @@ const changes = 3;
 /** Raises the serial number of the cluster's zone. A new record could stay, and would block the zone's deletion. */
 export async function measurePropagation(cluster: Cluster): Promise<string> {
   const client = new Route53Client(patient);
-  const zone = (await readSettings())?.hostedZone;
+  const zone = (await readItem('settings'))?.hostedZone;
   if (zone === undefined) throw new Error('the cluster record lacks the settings');
   const HostedZoneId = zone.id;
   const first = { HostedZoneId, StartRecordName: zone.name, StartRecordType: 'SOA', MaxItems: 1 } as const;

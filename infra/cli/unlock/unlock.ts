@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { SFNClient } from '@aws-sdk/client-sfn';
 import type { LockRecord } from '#model/record/record.ts';
 import { hasEnded } from '../../../tasks/aws/executions.ts';
-import { readLock } from '../../../tasks/aws/record.ts';
+import { readItem } from '../../../tasks/aws/record.ts';
 import { freeLock } from '../../../tasks/steps/underLock.ts';
 import { rebalancingWarning } from '../../../tasks/upgrade/decide/hop.ts';
 import { callerArn } from '../clientCertificate/ask.ts';
@@ -48,7 +48,7 @@ const leftBy: Readonly<Record<string, string>> = {
 
 /** @throws Error if the holder runs, if that is unknown, or if the lock changes meanwhile */
 export async function unlock({ of, reason, yes, dryRun }: UnlockOptions, outputs: Outputs): Promise<Unlocked> {
-  const lock = await readLock();
+  const lock = await readItem('lock');
   if (lock?.holder === undefined) return { released: false, lock: null, leaves: null };
   const { holder, purpose = '', takenAt } = lock;
   await refuseWhileRunning(holder);
@@ -74,7 +74,7 @@ export async function unlock({ of, reason, yes, dryRun }: UnlockOptions, outputs
     await refuseWhileRunning(holder);
   }
   const why = reason || `an operator ended the halted ${purpose}`;
-  if (isDeepStrictEqual(await readLock(), lock) && (await freeLock(lock, who, why)))
+  if (isDeepStrictEqual(await readItem('lock'), lock) && (await freeLock(lock, who, why)))
     return { released: true, lock, leaves };
   throw new Error('the lock has changed since it was read, so it was not released. Run the command again');
 }

@@ -1,6 +1,6 @@
 /** `etcd-appliance upgrade`: upgrades a cluster, and shows the progress by hop and member. */
 
-import { readBackup, readUpgrade } from '../../../tasks/aws/record.ts';
+import { readItem } from '../../../tasks/aws/record.ts';
 import { isIdle } from '../../../tasks/upgrade/decide/direction.ts';
 import type { UpgradePlan } from '../../../tasks/upgrade/tasks.ts';
 import { readWaitOf } from '../executions/waitLines.ts';
@@ -43,7 +43,14 @@ async function upgrade(request: Request, outputs: Outputs): Promise<number> {
   }
   const report = await watching(request, outputs, screen, async (states, shown) => {
     const readWait = () => readWaitOf(shown.arn, outputs);
-    const { progress, ended, tookMs } = await watchUpgrade(states, shown, screen, planOnTerminal, readBackup, readWait);
+    const { progress, ended, tookMs } = await watchUpgrade(
+      states,
+      shown,
+      screen,
+      planOnTerminal,
+      () => readItem('backup'),
+      readWait,
+    );
     return reportOf(shown.arn, progress, ended, tookMs);
   });
   const exitCode = report.failure === null ? 0 : 1;
@@ -56,7 +63,7 @@ async function upgrade(request: Request, outputs: Outputs): Promise<number> {
 /** A resumption continues with the strategy of the halted upgrade, whatever its input says. */
 async function withRecordedStrategy(input: Input): Promise<Input> {
   if (input.action !== 'resume') return input;
-  const recorded = await readUpgrade().catch(() => null);
+  const recorded = await readItem('upgrade').catch(() => null);
   return { ...input, strategy: recorded?.strategy };
 }
 

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Acceptance, AuthRecord, Difference } from '#model/users/authRecord.ts';
 import { listDifferences, listSuspended, summarizeDifferences } from '#model/users/differences.ts';
 import { createAuthReader } from '../../../agent/host/authParts.ts';
-import { audit, markAuthAccepted, read } from '../../../tasks/aws/record.ts';
+import { audit, markAuthAccepted, readItem } from '../../../tasks/aws/record.ts';
 import { callerArn } from '../clientCertificate/ask.ts';
 import { say } from '../shared/invocation.ts';
 
@@ -19,7 +19,7 @@ export interface UsersReport {
 const mostPolls = 60;
 const pollMs = 1_000;
 
-const readAuth = createAuthReader(read);
+const readAuth = createAuthReader(readItem);
 
 export async function readReport(): Promise<UsersReport> {
   return reportOf(await readAuth());

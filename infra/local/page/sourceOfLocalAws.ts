@@ -21,7 +21,7 @@ import { regionOfZone } from '#model/rules/regions.ts';
 import { exchange } from '../../../agent/clients/http.ts';
 import { type Description, statusPort } from '../../../agent/protocol.ts';
 import { listed } from '../../../tasks/aws/pages.ts';
-import { readMembershipTurn, readTiming } from '../../../tasks/aws/record.ts';
+import { readItem } from '../../../tasks/aws/record.ts';
 import { describeArchive } from '../../cli/backups/objects.ts';
 import { backupsText } from '../../cli/backups/text.ts';
 import { useLocalAws } from '../../cli/shared/outputs.ts';
@@ -196,7 +196,7 @@ async function fetchText(url: string, timeoutMs: number): Promise<string> {
 
 /** Returns nothing if DynamoDB does not answer. */
 async function readDrainAndTiming(facts: StatusFacts): Promise<Pick<UpkeepView, 'drained' | 'timing'>> {
-  const [turn, timing] = await Promise.all([readMembershipTurn(), readTiming()]).catch(() => []);
+  const [turn, timing] = await Promise.all([readItem('membership'), readItem('timing')]).catch(() => []);
   const drained = getDrainedInstance(turn, Date.now());
   const restarts = drained !== undefined && restartsAfterDrain(facts, drained);
   return {

@@ -7,7 +7,7 @@ import { clientUrl } from '#model/dns/addresses.ts';
 import type { TransportMode } from '#model/record/start.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { clusterTransport } from '#model/security/transport.ts';
-import { readItem } from '../../../tasks/aws/items.ts';
+import { readItemOf } from '../../../tasks/aws/items.ts';
 import { listed } from '../../../tasks/aws/pages.ts';
 import { followExecution } from '../../cli/executions/follow.ts';
 import { type Outputs, output } from '../../cli/shared/outputs.ts';
@@ -59,7 +59,7 @@ export function readLocalItem<Name extends 'bootstrap' | 'transport' | 'adoption
   name: Name,
 ) {
   const table = new DynamoDBClient({ endpoint, credentials, region: context.region });
-  return readItem(table, output(outputs, 'TableName'), output(outputs, 'ClusterName'), name).finally(() =>
+  return readItemOf(table, output(outputs, 'TableName'), output(outputs, 'ClusterName'), name).finally(() =>
     table.destroy(),
   );
 }

@@ -19,12 +19,12 @@ import { healthKeys } from '../../../agent/clients/etcd/etcdClient.ts';
 import { hashStream } from '../../../agent/host/checksums.ts';
 import { environment, functionMemoryBytes } from '../../aws/environment.ts';
 import { getObject, listKeys, openObject, putObject, readObjectBytes } from '../../aws/objects.ts';
-import { readBootstrap } from '../../aws/record.ts';
+import { readItem } from '../../aws/record.ts';
 import { type ArchivedState, parsePartKeys } from '../decide/archivedState.ts';
 import { DamagedObject } from './damage.ts';
 
 export async function readClusterToken(): Promise<string> {
-  return (await readBootstrap())?.clusterToken ?? environment('CLUSTER');
+  return (await readItem('bootstrap'))?.clusterToken ?? environment('CLUSTER');
 }
 
 /**

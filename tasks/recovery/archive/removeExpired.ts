@@ -1,7 +1,7 @@
 import { clonesPrefix } from '#model/rules/recovery.ts';
 import { environment } from '../../aws/environment.ts';
 import { deleteObjects, listKeys } from '../../aws/objects.ts';
-import { readDormant, readLock, readRecovering } from '../../aws/record.ts';
+import { readItem } from '../../aws/record.ts';
 import type { Handler } from '../../operations.ts';
 import { getDataPrefix } from '../decide/backupChoice.ts';
 import {
@@ -57,7 +57,7 @@ export const handler: Handler<'removeExpired'> = async () => {
 };
 
 /** Nothing is deleted during a recovery, which may be restoring the oldest state of the archive. */
-const isRecovering = async () => (await readLock())?.purpose === 'RecoverCluster';
+const isRecovering = async () => (await readItem('lock'))?.purpose === 'RecoverCluster';
 
 /** A recovery can be undone for this long. */
 const undoDays = 7;
@@ -69,8 +69,8 @@ async function removeReplaced(clusterToken: string, nowMs: number, { backupDays 
     listKeys(`backups/${clusterToken}/`),
     listKeys(`data/${clusterToken}/recovered-`),
     listKeys(clonesPrefix),
-    readDormant(),
-    readRecovering(),
+    readItem('dormant'),
+    readItem('recovering'),
   ]);
   const inUse = [dormant?.data.key, ...(dormant?.data.log ?? []), recovering?.folder].map((key) =>
     key?.slice(0, key.lastIndexOf('/') + 1),

@@ -2,7 +2,7 @@
 import type { ArchivedBackupKey } from '#model/formats/archive.ts';
 import type { Damage } from '#model/record/recoveryRecord.ts';
 import { listKeys } from '../../aws/objects.ts';
-import { readArchive } from '../../aws/record.ts';
+import { readItem } from '../../aws/record.ts';
 import { doubtReason, findDoubtfulBackups } from '../decide/backupChoice.ts';
 import type { ArchiveReader } from '../decide/restorePlan.ts';
 import { listPartsSince, readClusterToken, readTimeline, requireData } from './archive.ts';
@@ -48,7 +48,7 @@ export async function openUsableArchive(
   return {
     bucket,
     damaged,
-    readRecord: async () => (bucket === undefined ? readArchive() : null),
+    readRecord: async () => (bucket === undefined ? readItem('archive') : null),
     listBackupKeys: async () => backupKeys,
     async isUsable(backup) {
       const damage = findKnownDamage(backup) ?? (await findMissingData(backup));

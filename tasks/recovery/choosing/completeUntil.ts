@@ -6,7 +6,7 @@ import { type LogEnd, lacksEntry } from '#model/record/logEnd.ts';
 import type { RecoveringRecord, StoredMemberData } from '#model/record/recoveryRecord.ts';
 import type { EntryPlace } from '#storage/wal/records.ts';
 import { fallBackTo } from '../../../agent/host/errors.ts';
-import { listPresences, readArchive, readBootstrap } from '../../aws/record.ts';
+import { listPresences, readItem } from '../../aws/record.ts';
 import { maySilentBeQuorum } from '../../cluster/decide/silentVoters.ts';
 import { readClusterToken, readTimeline } from '../archive/archive.ts';
 import { readVoterLists } from '../cluster/readVoters.ts';
@@ -51,8 +51,8 @@ export async function readCompleteness(
   const stopped = copies.map(({ member }) => ({ instanceId: member, description: null, problem: '' }));
   const lists = await readVoterLists(stopped).catch(fallBackTo([]));
   const names = lists.flat().map(({ name }) => name);
-  const startedMs = Date.parse(resumedAt ?? (await readBootstrap())?.createdAt ?? '') || 0;
-  const archive = await readArchive();
+  const startedMs = Date.parse(resumedAt ?? (await readItem('bootstrap'))?.createdAt ?? '') || 0;
+  const archive = await readItem('archive');
   // The records from before the last start are those of another log.
   const record = archive !== null && Date.parse(archive.at) >= startedMs ? archive : null;
   const noted = await readNotedProofs(startedMs, record);

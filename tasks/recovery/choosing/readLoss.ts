@@ -10,7 +10,7 @@ import { changesData, isOfClients } from '#storage/wal/entries.ts';
 import { parseEntryPlace } from '#storage/wal/records.ts';
 import { healthKeys } from '../../../agent/clients/etcd/etcdClient.ts';
 import { fallBackTo } from '../../../agent/host/errors.ts';
-import { listPresences, type RecordPlace, readBackup } from '../../aws/record.ts';
+import { listPresences, type RecordPlace, readItem } from '../../aws/record.ts';
 import { limitPartsInMemory, listPartsAfter, readClusterToken, readDescription, readPart } from '../archive/archive.ts';
 import { openUsableArchive } from '../archive/usableArchive.ts';
 import { type ArchivedState, getLastArchivedIndex, parseBackupKeys } from '../decide/archivedState.ts';
@@ -158,7 +158,7 @@ interface KnownBackup {
 /** The item `backup` still knows of one whose description was deleted. */
 async function readNewestBackup(bucket: string | undefined, sinceMs: number): Promise<KnownBackup | null> {
   const { listBackupKeys } = await openUsableArchive({ bucket }, { usesDoubtful: true });
-  const recorded = bucket === undefined ? (await readBackup())?.last : undefined;
+  const recorded = bucket === undefined ? (await readItem('backup'))?.last : undefined;
   const listed = parseBackupKeys(await listBackupKeys()).at(-1);
   const recordedMs = Date.parse(recorded?.at ?? '');
   if (recorded !== undefined && recordedMs >= Math.max(sinceMs, listed?.beganMs ?? 0))

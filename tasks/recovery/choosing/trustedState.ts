@@ -2,7 +2,7 @@
 import type { ArchiveRecord } from '#model/formats/archive.ts';
 import type { RestorePoint } from '#model/record/recoveryRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
-import { readArchive } from '../../aws/record.ts';
+import { readItem } from '../../aws/record.ts';
 import { findNewestPart, readDescription, readPart } from '../archive/archive.ts';
 import { ignoreDamage } from '../archive/damage.ts';
 import type { ArchiveSource } from '../archive/usableArchive.ts';
@@ -24,7 +24,7 @@ export async function findTrustedState(
   { behindMs, isOnlyRead = false, ...source }: TrustOptions = {},
 ): Promise<ChosenState | null> {
   if (to !== null) return findState(to, source);
-  const archiveRecord = source.bucket === undefined ? await readArchive() : null;
+  const archiveRecord = source.bucket === undefined ? await readItem('archive') : null;
   const state = await findState(null, source);
   const flaw = state && (await readFlaw(state, archiveRecord, { behindMs }));
   if (state && flaw?.hasBegunAgain && isOnlyRead)

@@ -3,12 +3,12 @@ import { isDormant } from '#model/record/dormant.ts';
 import { stepTimeoutMs } from '#model/rules/deadlines.ts';
 import { isRejectedClone } from '#model/rules/recovery.ts';
 import { memberHealthyTimeoutMs } from '../../aws/environment.ts';
-import { readDormant, readRecovering } from '../../aws/record.ts';
+import { readItem } from '../../aws/record.ts';
 import type { Handler } from '../../operations.ts';
 
 /** Stops waiting when a member's time is over. The wait for its health then reports the agent's reason. */
 export const handler: Handler<'checkClone'> = async () => {
-  const [dormant, recovering] = await Promise.all([readDormant(), readRecovering()]);
+  const [dormant, recovering] = await Promise.all([readItem('dormant'), readItem('recovering')]);
   if (!isDormant(dormant) || dormant.data.base === undefined) return { isLoading: false, isUnusable: false };
   if (isRejectedClone(dormant)) return { isLoading: false, isUnusable: true };
   const attempts = 1 + (dormant.notLoaded ?? 0);

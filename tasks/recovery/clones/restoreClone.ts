@@ -10,19 +10,7 @@ import { isOlderMinor } from '#model/versions/versions.ts';
 import { describeError } from '../../../agent/host/errors.ts';
 import { bucketKeys } from '../../../agent/protocol.ts';
 import { environment, recoveryLimits } from '../../aws/environment.ts';
-import {
-  isDeleted,
-  isReturning,
-  type RecordPlace,
-  readArchive,
-  readBootstrap,
-  readDormant,
-  readLock,
-  readMembershipTurn,
-  readRecovering,
-  readSettings,
-  replaceDormant,
-} from '../../aws/record.ts';
+import { isDeleted, isReturning, type RecordPlace, readItem, replaceDormant } from '../../aws/record.ts';
 import { writeOwnRecord } from '../../lock/operationRecord.ts';
 import type { Handler } from '../../operations.ts';
 import { handler as storeRelease } from '../../steps/storeRelease.ts';
@@ -77,14 +65,14 @@ export interface CloneSource {
  */
 export const handler: Handler<'restoreClone'> = async ({ execution }) => {
   const [bootstrap, dormant, wasDeleted, membershipTurn] = await Promise.all([
-    readBootstrap(),
-    readDormant(),
+    readItem('bootstrap'),
+    readItem('dormant'),
     isDeleted(),
-    readMembershipTurn(),
+    readItem('membership'),
   ]);
   const store = (known: readonly Damage[]) => avoidDamage((damaged) => storeSource(execution, dormant, damaged), known);
   if (isDormant(dormant) && isRejectedClone(dormant)) {
-    const { clonedBy, damaged = [] } = (await readRecovering()) ?? {};
+    const { clonedBy, damaged = [] } = (await readItem('recovering')) ?? {};
     const rejected = describeRejectedBackup(getSourceName(dormant.data));
     return store([...damaged, rejected]).catch((error: Error) => {
       if (!(error instanceof Fault) || clonedBy === execution) throw error;
@@ -117,7 +105,7 @@ async function storeSource(
   const { until, revision, prepareData } = await (source.snapshot === undefined
     ? prepareFromArchive(source, damaged)
     : prepareFromSnapshot(source.snapshot, source, execution));
-  const [lock, lastRecovery] = await Promise.all([readLock(), readRecovering()]);
+  const [lock, lastRecovery] = await Promise.all([readItem('lock'), readItem('recovering')]);
   const number = chooseRecoveryNumber(lastRecovery, revision);
   const folder = `${clonesPrefix}${number}/`;
   const data = await prepareData(folder);
@@ -172,7 +160,7 @@ function asksForRestore({ to, snapshot, leases, acceptCorrupt }: CloneSource): b
  */
 async function refuseOtherState({ member }: StoredData): Promise<void> {
   const { snapshot, bucket, to } = readCloneSource();
-  const isOtherTime = bucket === undefined && to !== undefined && to !== (await readRecovering())?.to;
+  const isOtherTime = bucket === undefined && to !== undefined && to !== (await readItem('recovering'))?.to;
   if (!isOtherTime && (snapshot === undefined || snapshot === member)) return;
   throw new Fault(
     'PreflightFailed',
@@ -272,7 +260,7 @@ async function prepareFromArchive(
  * @throws Fault `PreflightFailed` if users are declared, and that release cannot enforce them
  */
 async function refuseUnenforcedUsers(state: ChosenState, until: number | null): Promise<void> {
-  if ((await readSettings())?.auth !== true) return;
+  if ((await readItem('settings'))?.auth !== true) return;
   const version = await readStateRelease(state, state.bucket, until);
   if (!isOlderMinor(version, firstWithUsers)) return;
   throw new Fault(
@@ -284,7 +272,7 @@ async function refuseUnenforcedUsers(state: ChosenState, until: number | null): 
 /** A clone replaces no data, so a loss that `findTrustedState` accepts is only reported. */
 async function describeCloneLoss(state: ChosenState, sourceRecord?: RecordPlace): Promise<Pick<StoredData, 'loss'>> {
   const { bucket } = state;
-  const record = bucket === undefined ? await readArchive() : null;
+  const record = bucket === undefined ? await readItem('archive') : null;
   const { loss } = await readLoss('archive', {
     archived: await judgeNewestState(state, record),
     record,

@@ -4,7 +4,7 @@ import { Fault } from '#model/reports/faults.ts';
 import { getSourceName, loadAttempts } from '#model/rules/recovery.ts';
 import { corruptText, describeShortfalls, noSpaceText } from '#model/rules/restoredCluster.ts';
 import { clusterInstances } from '../../aws/instances.ts';
-import { readDormant } from '../../aws/record.ts';
+import { readItem } from '../../aws/record.ts';
 import { describeRunning } from '../../cluster/queryAgents.ts';
 import { renewLease } from '../../lock/lease.ts';
 import { readOwnRecord, writeOwnRecord } from '../../lock/operationRecord.ts';
@@ -19,7 +19,7 @@ import { listReportedAlarms } from '../decide/alarmPlan.ts';
 export const handler: Handler<'checkRecovered'> = async (input) => {
   const { execution, token, report } = input;
   await renewLease(input);
-  const [record, dormant] = await Promise.all([readOwnRecord('recovering', token), readDormant()]);
+  const [record, dormant] = await Promise.all([readOwnRecord('recovering', token), readItem('dormant')]);
   if (isDormant(dormant)) {
     // An instance with a claim is still trying.
     const isUnusable = dormant.claim === undefined && (dormant.notLoaded ?? 0) >= loadAttempts;

@@ -4,7 +4,7 @@ import type { RecoveringRecord, StoredMemberData } from '#model/record/recoveryR
 import { bucketKeys } from '../../../agent/protocol.ts';
 import { environment } from '../../aws/environment.ts';
 import { copyFrom, listKeys } from '../../aws/objects.ts';
-import { putCopy, read } from '../../aws/record.ts';
+import { putCopy, readItem } from '../../aws/record.ts';
 import { readClusterToken } from '../archive/archive.ts';
 import { readCompleteness } from '../choosing/completeUntil.ts';
 import { convertStoredDataToCopy } from '../decide/recoveryPhase.ts';
@@ -13,7 +13,7 @@ type OldCluster = Pick<RecoveringRecord, 'dormantToken' | 'members'>;
 
 /** As `readCopies`, but also returns those that are no longer in the bucket. */
 export async function readRecordedCopies({ members, dormantToken }: OldCluster): Promise<readonly StoredMemberData[]> {
-  const records = await Promise.all(members.map((member) => read(`copy#${member}`)));
+  const records = await Promise.all(members.map((member) => readItem(`copy#${member}`)));
   return records.flatMap((copy) => (copy?.dormantToken === dormantToken ? [copy.data] : []));
 }
 

@@ -3,7 +3,7 @@
 import { readGroups } from '../../aws/group.ts';
 import type { ClusterInstance } from '../../aws/instances.ts';
 import { clusterInstances } from '../../aws/instances.ts';
-import { read, readMembershipTurn } from '../../aws/record.ts';
+import { readItem } from '../../aws/record.ts';
 import type { MemberReport } from '../../cluster/decide/memberReports.ts';
 import { describeRunning, retryTransientProblems } from '../../cluster/queryAgents.ts';
 import { describeSilentInstances } from '../decide/recoveryPlan.ts';
@@ -53,7 +53,7 @@ export function findInstances(execution: string, givingUp?: string): Promise<Fou
 
 /** Returns whether etcd has ever started on an instance. Its agent records that before the first start. */
 export async function hasStarted(member: string): Promise<boolean> {
-  return (await read(`started#${member}`)) !== null;
+  return (await readItem(`started#${member}`)) !== null;
 }
 
 /**
@@ -62,7 +62,7 @@ export async function hasStarted(member: string): Promise<boolean> {
  * @param clusterId of the archive
  */
 export async function findForeignMembers(members: readonly string[], clusterId?: string): Promise<readonly string[]> {
-  const { outside } = (await readMembershipTurn()) ?? {};
+  const { outside } = (await readItem('membership')) ?? {};
   const isSameCluster = clusterId === undefined || outside?.clusterId === clusterId;
   const listed = members.length === 0 && isSameCluster ? (outside?.names ?? []) : members;
   const names = [...new Set(listed)].filter((name) => name !== '');

@@ -8,7 +8,7 @@ import { hasChosen } from '#model/rules/recovery.ts';
 import { describeError } from '../../../agent/host/errors.ts';
 import type { ClusterInstance } from '../../aws/instances.ts';
 import { clusterInstances, terminateInstances } from '../../aws/instances.ts';
-import { endBackup, readData, readDormant, readLock, readRecovering } from '../../aws/record.ts';
+import { endBackup, readItem } from '../../aws/record.ts';
 import { renewLease, startUnderLock } from '../../lock/lease.ts';
 import { readOwnRecord, writeOwnRecord } from '../../lock/operationRecord.ts';
 import type { Handler } from '../../operations.ts';
@@ -40,7 +40,7 @@ const timeoutMs = 3_600_000;
 export const beginRecovery: Handler<'beginRecovery'> = async (input) => {
   const { execution, token, plan } = input;
   await renewLease(input);
-  const lastRecovery = await readRecovering();
+  const lastRecovery = await readItem('recovering');
   const found = await findCheckedInstances(execution, plan, lastRecovery, token);
   if (plan.giveUpRegion !== undefined) await giveUpRegion(input, plan.giveUpRegion);
 
@@ -65,7 +65,7 @@ export const beginRecovery: Handler<'beginRecovery'> = async (input) => {
   // After this write, no instance starts the cluster with other stored data (agent/duties/archive/resume.ts).
   await writeOwnRecord(record);
 
-  const dormant = await readDormant();
+  const dormant = await readItem('dormant');
   const isChosen = continued !== null && hasChosen(continued, dormant);
   const oldMembers = listOldMembers({ reports: found.reports, isChosen, dormant });
   const lastStart = isChosen ? { dormantToken, resumedAt, startedWith } : findLastStart(lastRecovery, dormant);
@@ -79,7 +79,7 @@ export const beginRecovery: Handler<'beginRecovery'> = async (input) => {
     // For a member that still exists, only the newest comparison counts: its data can have been replaced.
     differing: [
       ...earlierDiffering.filter((name) => !oldMembers.includes(name)),
-      ...listDifferingMembers(await readData()),
+      ...listDifferingMembers(await readItem('data')),
     ],
   };
   await writeOwnRecord({ ...record, ...oldCluster });
@@ -105,7 +105,7 @@ async function findCheckedInstances(
     findInstances(execution, plan.giveUpRegion).catch(
       (error: Error) => `the instances cannot be listed: ${describeError(error)}`,
     ),
-    readLock(),
+    readItem('lock'),
   ]);
   const hasBegun = plan.folder !== null || lastRecovery?.token === token;
   const problems = typeof found === 'string' ? [found] : [...describeSilentInstances(found)];
@@ -163,7 +163,7 @@ export const terminateMembers: Handler<'terminateMembers'> = async (input) => {
   const shuttingDown = instances.filter(({ state }) => state === 'shutting-down');
   const notShuttingDown = instances.filter((one) => !shuttingDown.includes(one));
   // Another instance can have joined the old cluster until its members had stopped.
-  const isChosen = hasChosen(record, await readDormant());
+  const isChosen = hasChosen(record, await readItem('dormant'));
   const isOld = async ({ instanceId }: ClusterInstance) =>
     members.includes(instanceId) || (!isChosen && (await hasStarted(instanceId)));
   const areOld = await Promise.all(notShuttingDown.map(isOld));

@@ -7,17 +7,7 @@ import { createAuthReader } from '../../../agent/host/authParts.ts';
 import { describeError, fallBackTo } from '../../../agent/host/errors.ts';
 import { readCertifiedClients, readHasRevocations } from '../../aws/authorityRecord.ts';
 import { environment } from '../../aws/environment.ts';
-import {
-  read,
-  readAdoption,
-  readArchive,
-  readBootstrap,
-  readData,
-  readDormant,
-  readRecovering,
-  readSettings,
-  readTransport,
-} from '../../aws/record.ts';
+import { readItem } from '../../aws/record.ts';
 import { SilentRegion } from '../../aws/silentRegion.ts';
 import type { MemberReport } from '../../cluster/decide/memberReports.ts';
 import { readRecentLogEnd } from '../../cluster/readRecordedMembers.ts';
@@ -51,10 +41,10 @@ export async function readCluster(execution: string, givingUp?: string): Promise
   if (danger !== null)
     throw new Fault('PreflightFailed', `cluster ${environment('CLUSTER')} was not changed: ${danger}`);
   const [recovering, dormant, { lock, holderEnded }, archive] = await Promise.all([
-    readRecovering(),
-    readDormant(),
+    readItem('recovering'),
+    readItem('dormant'),
     readLockFacts(execution),
-    readArchive(),
+    readItem('archive'),
   ]);
   const logEndRecords = await readLogEnds(reports);
   const memberNames = [
@@ -71,9 +61,9 @@ export async function readCluster(execution: string, givingUp?: string): Promise
     dormant,
     lock,
     archive,
-    operationObstacles: [...lockedBy, ...listAdoptionObstacles(await readAdoption())],
+    operationObstacles: [...lockedBy, ...listAdoptionObstacles(await readItem('adoption'))],
     logEnds: logEndRecords,
-    differing: listDifferingMembers(await readData()),
+    differing: listDifferingMembers(await readItem('data')),
     foreign: await findForeignMembers(memberNames, archive?.clusterId),
   };
 }
@@ -95,13 +85,13 @@ export async function readServing(reports: readonly MemberReport[]): Promise<Ser
 
 /** Reads the settings and records of auth. A failure to list the client certificates does not stop a recovery. */
 export async function readAuthFacts(): Promise<RecordedAuth> {
-  const readAuth = createAuthReader(read);
+  const readAuth = createAuthReader(readItem);
   const [settings, auth, access, bootstrap, transport, clients, hasRevocations] = await Promise.all([
-    readSettings(),
+    readItem('settings'),
     readAuth(),
-    read('access'),
-    readBootstrap(),
-    readTransport(),
+    readItem('access'),
+    readItem('bootstrap'),
+    readItem('transport'),
     readCertifiedClients().catch(fallBackTo(null)),
     // Unknown: the plan warns if the release would ignore them.
     readHasRevocations().catch(fallBackTo(true)),

@@ -1,6 +1,6 @@
 /** Reads who the voters of the old cluster may be. Needs the permission `queryRecord`. */
 
-import { read, readBootstrap, readDormant, readMembershipChanges } from '../../aws/record.ts';
+import { readItem, readMembershipChanges } from '../../aws/record.ts';
 import type { MemberReport } from '../../cluster/decide/memberReports.ts';
 import type { MemberList } from '../../cluster/decide/silentVoters.ts';
 import { readMemberLists } from '../../cluster/readRecordedMembers.ts';
@@ -14,9 +14,9 @@ export async function readVoterLists(reports: readonly MemberReport[]): Promise<
 export async function readMembershipFacts(reports: readonly MemberReport[]): Promise<MembershipFacts> {
   const [changes, bootstrap, dormant, turn] = await Promise.all([
     readMembershipChanges(),
-    readBootstrap(),
-    readDormant(),
-    read('membership'),
+    readItem('bootstrap'),
+    readItem('dormant'),
+    readItem('membership'),
   ]);
   const listed = reports.flatMap(({ description }) => description?.member?.members ?? []);
   const voterIds = listed.filter(({ isLearner }) => !isLearner).map(({ id }) => id);

@@ -4,7 +4,7 @@ import type { DataEnd } from '#model/record/logEnd.ts';
 import type { Damage, RecoveringRecord, StoredMemberData } from '#model/record/recoveryRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { hasChosen, loadAttempts } from '#model/rules/recovery.ts';
-import { readArchive, readBootstrap, readDormant, readUpgrade } from '../../aws/record.ts';
+import { readItem } from '../../aws/record.ts';
 import { renewLease } from '../../lock/lease.ts';
 import { readOwnRecord, writeOwnRecord } from '../../lock/operationRecord.ts';
 import { recordReturn } from '../../maintenance/stops.ts';
@@ -48,7 +48,7 @@ export const handler: Handler<'storeRecoveredData'> = async (input) => {
   const planned = await withSurvivor(await readOwnRecord('recovering', token));
   const copies = await (planned.chosenAt === undefined ? dateCopies : readCopies)(planned);
   // The count is recorded first, because the new cluster adds its own writes to the archive.
-  const leftOut = planned.leftOut ?? countLeftOutWrites(planned, copies, (await readArchive())?.writes ?? 0);
+  const leftOut = planned.leftOut ?? countLeftOutWrites(planned, copies, (await readItem('archive'))?.writes ?? 0);
   const record = { ...planned, leftOut };
   if (planned.leftOut === undefined) await writeOwnRecord(record);
   const { cluster, notLoaded = [], damaged = [] } = record;
@@ -66,7 +66,7 @@ export const handler: Handler<'storeRecoveredData'> = async (input) => {
     ...(unknownSince !== undefined && { unknownSince }),
     ...(damagedObject !== undefined && { damagedObject }),
   });
-  const dormant = await readDormant();
+  const dormant = await readItem('dormant');
   // An earlier attempt can have stored the data. It is kept, unless etcd could not load it.
   const hasFailedToLoad = (dormant?.notLoaded ?? 0) >= loadAttempts;
   const alreadyStored = dormant !== null && !hasFailedToLoad && hasChosen(record, dormant) ? dormant.data : null;
@@ -92,7 +92,7 @@ export const handler: Handler<'storeRecoveredData'> = async (input) => {
 
 /** Adds the stored data of a survivor to the copies. It can have stored that data since the recovery began. */
 async function withSurvivor(record: RecoveringRecord): Promise<RecoveringRecord> {
-  const survivor = findUncopiedSurvivor(await readDormant(), await readCopies(record));
+  const survivor = findUncopiedSurvivor(await readItem('dormant'), await readCopies(record));
   if (survivor === null) return record;
   await keepCopy(survivor, record.dormantToken);
   const withCopy = { ...record, members: [...new Set([...record.members, survivor.member])] };
@@ -104,13 +104,13 @@ async function reportCompleteness(data: StoredData): Promise<Pick<RecoveryReport
   const { completeUntil } = getCompleteness(data);
   if (completeUntil !== undefined) return { to: completeUntil };
   // Of a member's data that a release before 2.0 has stored, only this much is certain.
-  const createdAt = parseSnapshotUrl(data.member) === null ? (await readBootstrap())?.createdAt : undefined;
+  const createdAt = parseSnapshotUrl(data.member) === null ? (await readItem('bootstrap'))?.createdAt : undefined;
   return { to: createdAt ?? data.storedAt, completeness: 'unknown' };
 }
 
 /** Returns the releases that the old members ran. Those that were lost have left no copy. */
 async function listOldReleases({ crashingPatch }: RecoveringRecord, copies: readonly StoredMemberData[]) {
-  const { current, done = [] } = (await readUpgrade()) ?? {};
+  const { current, done = [] } = (await readItem('upgrade')) ?? {};
   return [crashingPatch?.to, ...copies.map(({ etcdVersion }) => etcdVersion), current?.to, done.at(-1)?.to];
 }
 
@@ -161,7 +161,7 @@ async function chooseNewestData(
   if (waiting !== undefined && copies.length === 0 && notLoaded.length === 0)
     return { ...reuseStartData(waiting), ...(waiting.loss && { loss: waiting.loss }) };
 
-  const archive = await readArchive();
+  const archive = await readItem('archive');
   const { chosen, archived, prepare } = await chooseSource(record, copies, archive, damaged);
   const lastMember =
     dormant?.data.end && dormant.resumedAt === undefined ? [describeLastMember(dormant.data, dormant.data.end)] : [];

@@ -13,7 +13,7 @@ import type { KeyRange, StoredKey } from '../../../agent/clients/etcd/etcdKeys.t
 import { fallBackTo } from '../../../agent/host/errors.ts';
 import { temporaryAt } from '../../../agent/host/files.ts';
 import { listKeys, listObjects, openObject } from '../../aws/objects.ts';
-import { readArchive } from '../../aws/record.ts';
+import { readItem } from '../../aws/record.ts';
 import { findLastSoundTime } from '../choosing/missingState.ts';
 import { parseBackupKeys } from '../decide/archivedState.ts';
 import { describeDamage, doubtReason, findDoubtfulBackups } from '../decide/backupChoice.ts';
@@ -40,7 +40,7 @@ export async function readDeletedKeys(request: CheckedKeys & KeyRange, object: s
     const fromMs =
       deletedSince === undefined ? await findBackupBeforeMs(bucket, revision ?? 0) : Date.parse(deletedSince);
     // `history` has found the revision in the archive.
-    const record = await (revision === undefined ? awaitArchive(toMs) : readArchive());
+    const record = await (revision === undefined ? awaitArchive(toMs) : readItem('archive'));
     const { found, warnings, doubts } = await searchWithBestBackups({
       bucket,
       period: { fromMs, toMs },
@@ -94,7 +94,7 @@ const pollMs = 1_000;
 /** Waits until the archive has a time of the last seconds, and returns its record. */
 async function awaitArchive(toMs: number): Promise<ArchiveRecord | null> {
   for (let waitMs = toMs + reachedWithinMs - Date.now(); ; waitMs -= pollMs) {
-    const record = await readArchive();
+    const record = await readItem('archive');
     if (getReachedMs(record) >= toMs || waitMs <= 0) return record;
     await sleep(pollMs);
   }

@@ -9,7 +9,7 @@ import { keysOf } from '../../../agent/clients/etcd/etcdKeys.ts';
 import { bucketKeys } from '../../../agent/protocol.ts';
 import { hasV2Keys } from '../../../agent/restore/raiseRevisions.ts';
 import { clusterInstances } from '../../aws/instances.ts';
-import { readArchive } from '../../aws/record.ts';
+import { readItem } from '../../aws/record.ts';
 import { startCommand } from '../../aws/runCommand.ts';
 import { describeRunning } from '../../cluster/queryAgents.ts';
 import type { Handler } from '../../operations.ts';
@@ -57,7 +57,7 @@ export const readKeys: Handler<'readKeys'> = async ({ execution, request }) => {
 
 /** Without members, the archive will not catch up, so its newest state is returned with a warning. */
 async function warnOfLostWrites(state: ChosenState): Promise<readonly string[]> {
-  const record = await readArchive();
+  const record = await readItem('archive');
   const { loss } = await readLoss('archive', { archived: await judgeNewestState(state, record), record });
   return loss === null ? [] : [`${loss.problem}, so this state ${loss.isKnown ? 'lacks' : 'can lack'} writes`];
 }

@@ -2,7 +2,7 @@
 
 import type { RecoveringRecord } from '#model/record/recoveryRecord.ts';
 import { describeError, logIfProgrammingError } from '../../../agent/host/errors.ts';
-import { readUpgrade } from '../../aws/record.ts';
+import { readItem } from '../../aws/record.ts';
 import { requireObtainable } from '../../steps/storeRelease.ts';
 import { listPatches } from '../../upgrade/decide/revival.ts';
 import { crashesOn } from '../../upgrade/decide/rollback.ts';
@@ -20,7 +20,9 @@ export async function readCrashingPatch(
 ): Promise<{ readonly crashingPatch: CrashingPatch; readonly patchWarnings: readonly string[] }> {
   const unchanged = { crashingPatch: recorded, patchWarnings: [] };
   if (serving.verdict === 'yes') return unchanged;
-  const patch = listPatches(await readUpgrade()).find(({ to }) => reports.some((report) => crashesOn(to, report)));
+  const patch = listPatches(await readItem('upgrade')).find(({ to }) =>
+    reports.some((report) => crashesOn(to, report)),
+  );
   if (patch === undefined) return unchanged;
   const { from, to } = patch;
   try {

@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type LogEnd, lacksEntry } from '#model/record/logEnd.ts';
 import type { ArchiveRefusal, Damage, UnrecordedQuorum } from '#model/record/recoveryRecord.ts';
-import { readBootstrap } from '../../aws/record.ts';
+import { readItem } from '../../aws/record.ts';
 import { type NewestArchived, readNewestArchived, withoutRefused } from '../choosing/newestArchived.ts';
 import { type FoundLoss, readLoss } from '../choosing/readLoss.ts';
 import { readRecordedCopies } from '../cluster/copies.ts';
@@ -90,7 +90,7 @@ async function findLostQuorum(
   chosen: LogEnd | ArchivedState | null,
   { unknownSince, hasLoss }: { readonly unknownSince?: string | undefined; readonly hasLoss: boolean },
 ): Promise<UnrecordedQuorum | undefined> {
-  const since = unknownSince ?? (await readBootstrap())?.writtenAt;
+  const since = unknownSince ?? (await readItem('bootstrap'))?.writtenAt;
   if (since === undefined) return undefined;
   // An earlier recovery of the same members has terminated those that it has stopped.
   const earlier = findLastStart(recovering, dormant).dormantToken === recovering?.dormantToken ? recovering : null;

@@ -8,7 +8,7 @@ import { describeError } from '../../../agent/host/errors.ts';
 import { bucketKeys } from '../../../agent/protocol.ts';
 import { MachineUnfit } from '../../../agent/restore/loadFailures.ts';
 import { recoveryLimits } from '../../aws/environment.ts';
-import { readBackup, readBootstrap, readTransport } from '../../aws/record.ts';
+import { readItem } from '../../aws/record.ts';
 import { readClusterToken, verifyBackup, verifyParts } from '../archive/archive.ts';
 import { DamagedObject } from '../archive/damage.ts';
 import { type ChosenState, findLastEntry } from '../choosing/chooseState.ts';
@@ -110,7 +110,11 @@ export async function importRequestedSnapshot(
   { cluster, reports, dormant }: ClusterFacts,
 ): Promise<ImportedSnapshot | null> {
   if (snapshot === undefined) return null;
-  const [bootstrap, transport, backup] = await Promise.all([readBootstrap(), readTransport(), readBackup()]);
+  const [bootstrap, transport, backup] = await Promise.all([
+    readItem('bootstrap'),
+    readItem('transport'),
+    readItem('backup'),
+  ]);
   const [oldestRunning] = reports.flatMap(({ description }) => description?.etcd.version ?? []).sort(compareVersions);
   const version =
     oldestRunning ?? backup?.last?.etcdVersion ?? dormant?.data.etcdVersion ?? bootstrap?.etcdVersion ?? '';

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { pMapIterable } from 'p-map';
 import { joinTimelines, type Timeline } from '#model/data/timeline.ts';
 import type { LogPartKey, Mark } from '#model/formats/archive.ts';
-import { readArchive } from '../../aws/record.ts';
+import { readItem } from '../../aws/record.ts';
 import {
   limitPartsInMemory,
   listPartsSince,
@@ -100,7 +100,7 @@ const quietRecordedWithinMs = 25_000;
  */
 async function readTimelineAfter({ backup, bucket }: StateToRestore, part: LogPartKey): Promise<Timeline> {
   for (; ; await sleep(1_000)) {
-    const archiveRecord = await readArchive();
+    const archiveRecord = await readItem('archive');
     const { parts } = followLog(backup, await listPartsSince(backup, null, bucket), null);
     const laterParts = parts.filter(({ last }) => last > part.last).slice(0, partsAfter);
     const { id, last, quietUntil = '', quietRevision: revision } = archiveRecord ?? {};

@@ -9,7 +9,7 @@ import { fallBackTo } from '../../../agent/host/errors.ts';
 import { chooseRaisingRelease } from '../../../agent/restore/raiseRevisions.ts';
 import { environment } from '../../aws/environment.ts';
 import { copyFrom } from '../../aws/objects.ts';
-import { audit, readBootstrap, readDormant, replaceBootstrap, replaceDormant } from '../../aws/record.ts';
+import { audit, readItem, replaceBootstrap, replaceDormant } from '../../aws/record.ts';
 import { handler as storeRelease } from '../../steps/storeRelease.ts';
 import { mergeLog, readDescription, readStateRelease } from '../archive/archive.ts';
 import type { ChosenState } from '../choosing/chooseState.ts';
@@ -66,13 +66,13 @@ export async function storeRecovered(toStore: DataToStore): Promise<StoredData> 
   };
   // An earlier write can have succeeded although its response was lost.
   if (!(await replaceDormant(before, stored))) {
-    const recorded = (await readDormant())?.data;
+    const recorded = (await readItem('dormant'))?.data;
     if (recorded?.key !== key || getSourceName(recorded) !== getSourceName(data))
       throw new Error('the item `dormant` was changed concurrently');
   }
   const at = new Date().toISOString();
   // The bootstrap has lost its quorum after clients could write. New instances start only in a created cluster.
-  const bootstrap = await readBootstrap();
+  const bootstrap = await readItem('bootstrap');
   if (bootstrap !== null && bootstrap.createdAt === undefined)
     await replaceBootstrap(bootstrap, { ...bootstrap, createdAt: at });
   const until = data.completeUntil === undefined ? '' : ` until ${data.completeUntil}`;

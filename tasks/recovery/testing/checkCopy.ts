@@ -4,7 +4,7 @@ import { type ArchivedBackupKey, logPartsAfter, logPrefix } from '#model/formats
 import { Fault } from '#model/reports/faults.ts';
 import { environment } from '../../aws/environment.ts';
 import { type ListedObject, listObjects } from '../../aws/objects.ts';
-import { putRestoreTest, readRestoreTest } from '../../aws/record.ts';
+import { putRestoreTest, readItem } from '../../aws/record.ts';
 import type { Handler } from '../../operations.ts';
 import { readClusterToken, readDescription } from '../archive/archive.ts';
 import { whyArchivesAreMixed } from '../archive/mixedArchives.ts';
@@ -73,6 +73,6 @@ async function findUsableBackup(objects: readonly ListedObject[]): Promise<Archi
 
 async function recordCheck(result: Pick<CopyCheck, 'state' | 'failure'>): Promise<CopyCheck> {
   const copy = { region: environment('COPY_REGION'), at: new Date().toISOString(), ...result };
-  await putRestoreTest({ ...(await readRestoreTest()), copy });
+  await putRestoreTest({ ...(await readItem('restore-test')), copy });
   return copy;
 }

@@ -3,7 +3,7 @@
 import { isDormant } from '#model/record/dormant.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { environment } from '../../aws/environment.ts';
-import { putBackupRequest, putRestoreTest, readBackup, readDormant, readRestoreTest } from '../../aws/record.ts';
+import { putBackupRequest, putRestoreTest, readItem } from '../../aws/record.ts';
 import { explain } from '../../executions/decide/explainError.ts';
 import type { Handler } from '../../operations.ts';
 import type { Caught } from '../../sharedTasks.ts';
@@ -23,7 +23,7 @@ export function shortenCause(failure: Caught): string {
  */
 export const recordFailedTest: Handler<'recordFailedTest'> = async ({ failure }) => {
   const at = new Date().toISOString();
-  const before = await readRestoreTest();
+  const before = await readItem('restore-test');
   const failed = { at, cause: shortenCause(failure) };
   await putRestoreTest({ ...before, cluster: environment('CLUSTER'), item: 'restore-test', failure: failed });
   await putBackupRequest(at);
@@ -36,7 +36,7 @@ const beginsWithinMs = 120_000;
 /** @throws Fault `InvalidInput`; `PreflightFailed` if the cluster has no members */
 export const requestBackup: Handler<'requestBackup'> = async ({ request }) => {
   if (!restoreTestInput.read(request).backup) return { isAwaited: false };
-  if (isDormant(await readDormant()))
+  if (isDormant(await readItem('dormant')))
     throw new Fault('PreflightFailed', 'the cluster has no members that can make a backup. Its data is in the bucket');
   const requestedAt = new Date().toISOString();
   await putBackupRequest(requestedAt);
@@ -45,7 +45,7 @@ export const requestBackup: Handler<'requestBackup'> = async ({ request }) => {
 
 /** @throws Fault `BackupFailed` if no member is making the backup */
 export const checkBackup: Handler<'checkBackup'> = async ({ backup: { requestedAt = '', untilMs = 0 } }) => {
-  const { last, busyUntilMs = 0 } = (await readBackup()) ?? {};
+  const { last, busyUntilMs = 0 } = (await readItem('backup')) ?? {};
   if (last !== undefined && last.at >= requestedAt) return { isAwaited: false, requestedAt, key: last.key };
   const nowMs = Date.now();
   if (nowMs < busyUntilMs) return { isAwaited: true, requestedAt, untilMs: nowMs + beginsWithinMs };

@@ -8,7 +8,7 @@ import { createEtcdClient } from '../../../agent/clients/etcd/etcdClient.ts';
 import { describeError } from '../../../agent/host/errors.ts';
 import { environment } from '../../aws/environment.ts';
 import { listKeys } from '../../aws/objects.ts';
-import { putRestoreTest, readArchive, readBackupRequest, readDormant, readRestoreTest } from '../../aws/record.ts';
+import { putRestoreTest, readItem } from '../../aws/record.ts';
 import type { Handler } from '../../operations.ts';
 import { listPartsSince, readClusterToken, verifyBackup, verifyParts } from '../archive/archive.ts';
 import { avoidDamage, DamagedObject } from '../archive/damage.ts';
@@ -30,9 +30,9 @@ export const handler: Handler<'testRestore'> = async () => {
   const cluster = environment('CLUSTER');
   const beganMs = Date.now();
   const [archiveRecord, dormant, backupRequest] = await Promise.all([
-    readArchive(),
-    readDormant(),
-    readBackupRequest(),
+    readItem('archive'),
+    readItem('dormant'),
+    readItem('backup-request'),
   ]);
   if (archiveRecord !== null && !isDormant(dormant) && Date.now() - Date.parse(archiveRecord.at) > stoppedAfterMs)
     throw new Fault('RestoreTestFailed', `the archive of cluster ${cluster} has no writes since ${archiveRecord.at}`);
@@ -47,7 +47,7 @@ export const handler: Handler<'testRestore'> = async () => {
   const state = new Date(isDormant(dormant) ? beganMs : archived.atMs).toISOString();
   const record = { ...test, state, base: archived.backup.key, ...comparison };
   // A failed check of the copy is reported until the next one, unless the cluster no longer has that copy.
-  const { copy } = (await readRestoreTest()) ?? {};
+  const { copy } = (await readItem('restore-test')) ?? {};
   await putRestoreTest({ ...record, ...(copy && copy.region === process.env.COPY_REGION && { copy }) });
   // No data leaves the test, so a doubt is no reason to refuse it.
   const warnings = [...archived.warnings, ...archived.doubts.map(({ text }) => text)];

@@ -6,7 +6,6 @@ import { Readable } from 'node:stream';
 import { type PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
 import { type HistoryEvent, SFNClient } from '@aws-sdk/client-sfn';
 import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals';
-import type { ClusterSettings } from '#model/record/clusterSettings.ts';
 import type { Result } from '../../../infra/cli/operations/execute.ts';
 import { describeClientEffects } from '../../../tasks/recovery/decide/clientEffects.ts';
 import type { RecoveryPlan } from '../../../tasks/recovery/tasks.ts';
@@ -26,8 +25,11 @@ const { execute } = await import('../../../infra/cli/operations/execute.ts');
 const { canAsk, confirm } = await import('../../../infra/cli/shared/confirm.ts');
 const { output, withCluster } = await import('../../../infra/cli/shared/outputs.ts');
 const { readStatus } = await import('../../../infra/cli/status/read/readStatus.ts');
-const { readLock, readSettings } = await import('../../../tasks/aws/record.ts');
+const { readItem } = await import('../../../tasks/aws/record.ts');
 const { runCommand } = await import('./terminal.ts');
+
+const useItems = (items: Readonly<Record<string, object>>) =>
+  jest.mocked(readItem).mockImplementation(async (name) => (items[name] ?? null) as never);
 
 const execution = 'arn:aws:states:eu-west-1:123456789012:execution:etcd-orders-Machine:now';
 const time = '2026-12-17T14:02:10.000Z';
@@ -40,8 +42,7 @@ beforeEach(() => {
   jest.mocked(canAsk).mockReturnValue(true);
   jest.mocked(withCluster).mockImplementation((_, work) => work({}));
   jest.mocked(output).mockImplementation((_, name) => (name === 'BucketName' ? 'bucket' : 'orders'));
-  jest.mocked(readLock).mockResolvedValue(null);
-  jest.mocked(readSettings).mockResolvedValue(null);
+  useItems({});
   jest.spyOn(SFNClient.prototype, 'send').mockImplementation(async () => ({
     startDate: new Date('2026-12-17T15:00:01Z'),
     events: events.map((event, at) => ({ ...event, id: at + 1 })).reverse(),
@@ -108,7 +109,7 @@ describe('recover', () => {
     const lock = { cluster: 'orders', item: 'lock', token: 5, holder: execution, purpose: 'RecoverCluster' } as const;
     const halted = { haltedInput: {}, recovery: { recovering: null, dormant: null, archive: null } };
     const group = { ...healthy.group, instances: [] };
-    jest.mocked(readLock).mockResolvedValue(lock);
+    useItems({ lock });
     jest.mocked(readStatus).mockResolvedValue({ ...healthy, lock, holderEnded: true, halted, group });
     const { text, lastLine } = await runCommand('recover --yes', 'terminal');
     expect(text).toMatch(/continue the recovery: npx etcd-appliance recover To .* unlock/);
@@ -273,10 +274,7 @@ describe('the other operations', () => {
 
   test('numbers that only three regions allow are invalid options in two, and start no execution', async () => {
     const line = 'migrate regions --add-region eu-west-2 --home-members 1 --second-members 1 --dry-run';
-    const useRegions = (length: number) =>
-      jest
-        .mocked(readSettings)
-        .mockResolvedValue(partly<ClusterSettings>({ regions: Array.from({ length }, () => ({})) }));
+    const useRegions = (length: number) => useItems({ settings: { regions: Array.from({ length }, () => ({})) } });
     useRegions(2);
     await expect(runCommand(line, 'terminal')).rejects.toThrow(/^--second-members would take the quorum/);
     expect(execute).not.toHaveBeenCalled();

@@ -9,7 +9,7 @@ await mockFunctionsOf(
   import.meta.resolve('../../../tasks/aws/items.ts'),
 );
 const { withCluster } = await import('../../../infra/cli/shared/outputs.ts');
-const { readItem } = await import('../../../tasks/aws/items.ts');
+const { readItemOf } = await import('../../../tasks/aws/items.ts');
 const { runCommand } = await import('./terminal.ts');
 
 let isSecondDown: boolean;
@@ -17,7 +17,7 @@ beforeEach(() => {
   isSecondDown = false;
   stubVariable('AWS_REGION', 'eu-west-1');
   jest.mocked(withCluster).mockImplementation((_, work) => work({ MultiregionMigrationArn: 'arn' }));
-  jest.mocked(readItem).mockResolvedValue({ regions: [{ region: 'eu-west-1' }, { region: 'eu-west-2' }] } as never);
+  jest.mocked(readItemOf).mockResolvedValue({ regions: [{ region: 'eu-west-1' }, { region: 'eu-west-2' }] } as never);
   jest.spyOn(CloudWatchLogsClient.prototype, 'send').mockImplementation(async function (
     this: CloudWatchLogsClient,
     command,
@@ -55,7 +55,7 @@ test.each([
 ])('a third region is read too, if the second one fails: %s', async (isDown, lines) => {
   isSecondDown = isDown;
   const regions = ['eu-west-1', 'eu-west-2', 'eu-west-3'].map((region) => ({ region }));
-  jest.mocked(readItem).mockResolvedValue({ regions } as never);
+  jest.mocked(readItemOf).mockResolvedValue({ regions } as never);
   expect((await logs())[0]).toBe(lines);
 });
 

@@ -3,7 +3,7 @@
  */
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { documents } from '../../../infra/local/aws/wire/documents.ts';
-import { readBootstrap } from '../../../tasks/aws/record.ts';
+import { readItem } from '../../../tasks/aws/record.ts';
 import { readClusterRecord as read, writeBootstrapRecord as write } from '../../../tasks/bootstrap/steps.ts';
 import { withPauses } from '../../fakes/time.ts';
 import { createGroup, openTasksAws, putItem, type TasksAws } from '../localTasks.ts';
@@ -32,7 +32,7 @@ function setState(state: string): void {
 async function membersAfterWriting(): Promise<readonly string[] | undefined> {
   const found = [{ instanceId: another, zone: 'a', address: '10.0.0.3' }];
   await write({ execution: 'second', found, isRestored: false, etcdVersion: '3.5.36' });
-  return (await readBootstrap())?.members.map(({ name }) => name);
+  return (await readItem('bootstrap'))?.members.map(({ name }) => name);
 }
 
 test.each(['running', 'stopped', 'shutting-down'])(

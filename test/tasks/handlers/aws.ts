@@ -16,7 +16,7 @@ import {
   endBackup,
   isDeleted,
   isNeverCreated,
-  readDormant,
+  readItem,
   replaceBootstrap,
   replaceDormant,
   writeBootstrapOnce,
@@ -136,12 +136,15 @@ export function awsTests(): void {
   test('the dormant data and the authority are replaced only if they have not changed', async () => {
     const data = {} as Parameters<typeof replaceDormant>[1];
     for (const version of [1, 2]) {
-      const [dormant, authority] = [await readDormant(), await readAuthority()];
+      const [dormant, authority] = [await readItem('dormant'), await readAuthority()];
       for (const isWritten of [true, false]) {
         expect(await replaceDormant(dormant, data)).toBe(isWritten);
         expect(await replaceAuthority(authority, [])).toBe(isWritten);
       }
-      expect([await readDormant(), await readAuthority()]).toMatchObject([{ token: version }, { revision: version }]);
+      expect([await readItem('dormant'), await readAuthority()]).toMatchObject([
+        { token: version },
+        { revision: version },
+      ]);
     }
     expect(changes.filter((change) => change.startsWith('stale'))).toEqual([]);
   });

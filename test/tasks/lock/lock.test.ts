@@ -4,7 +4,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/g
 import * as fc from 'fast-check';
 import type { LockRecord } from '#model/record/record.ts';
 import { listed } from '../../../tasks/aws/pages.ts';
-import { readLock } from '../../../tasks/aws/record.ts';
+import { readItem } from '../../../tasks/aws/record.ts';
 import { buildLock } from '../../../tasks/lock/decide/lockRules.ts';
 import { renewLease } from '../../../tasks/lock/lease.ts';
 import { releaseLock, takeLock } from '../../../tasks/steps/underLock.ts';
@@ -60,7 +60,7 @@ describe('the lock', () => {
   test('is renewed and released only by its holder', async () => {
     const { token } = await take('one', 1);
     await renewLease({ execution: 'one', token, leaseSeconds: 600 });
-    expect((await readLock())?.leaseUntilMs).toBeGreaterThan(Date.now() + 500_000);
+    expect((await readItem('lock'))?.leaseUntilMs).toBeGreaterThan(Date.now() + 500_000);
     for (const other of [
       { execution: 'two', token },
       { execution: 'one', token: token + 1 },

@@ -9,7 +9,7 @@ import * as v from 'valibot';
 import type { ClusterSettings } from '#model/record/clusterSettings.ts';
 import { perRegion } from '../../../../tasks/aws/clients.ts';
 import { readStart } from '../../../../tasks/aws/executions.ts';
-import { readItem } from '../../../../tasks/aws/items.ts';
+import { readItemOf } from '../../../../tasks/aws/items.ts';
 import { listed } from '../../../../tasks/aws/pages.ts';
 import { dryRun } from '../../../../tasks/input/machineInput.ts';
 import { readAlarms } from '../../shared/alarms.ts';
@@ -18,7 +18,7 @@ import type { ExecutionFacts, StatusFacts } from '../facts.ts';
 const cloudWatchIn = perRegion((region) => new CloudWatchClient({ region }));
 
 export function readSettings(TableName: string, cluster: string): Promise<ClusterSettings | null> {
-  return readItem(new DynamoDBClient({}), TableName, cluster, 'settings');
+  return readItemOf(new DynamoDBClient({}), TableName, cluster, 'settings');
 }
 
 /** Never throws: an operator's policy may lack the permission. */

@@ -15,20 +15,7 @@ import {
   readTrustedGenerations,
 } from '../../../../tasks/aws/authorityRecord.ts';
 import { hasEnded } from '../../../../tasks/aws/executions.ts';
-import {
-  readActiveRegions,
-  readAdoption,
-  readArchive,
-  readBackup,
-  readBootstrap,
-  readDormant,
-  read as readItem,
-  readLock,
-  readMaintenance,
-  readRegionChange,
-  readRestoreTest,
-  readUpgrade,
-} from '../../../../tasks/aws/record.ts';
+import { readActiveRegions, readItem } from '../../../../tasks/aws/record.ts';
 import { recordSetsBelow } from '../../../../tasks/aws/recordSets.ts';
 import { readAlarmStates } from '../../../../tasks/cluster/readAlarmStates.ts';
 import { type QueryAgent, type RegionGroup, readInstances } from '../../../../tasks/cluster/readInstances.ts';
@@ -76,14 +63,14 @@ export async function readStatus(outputs: Outputs, options: StatusOptions = {}):
         'DynamoDB',
         () =>
           Promise.all([
-            readBootstrap(),
-            readLock(),
-            readUpgrade(),
-            readRegionChange(),
-            readDormant(),
-            readAdoption(),
-            readRestoreTest(),
-            readMaintenance(),
+            readItem('bootstrap'),
+            readItem('lock'),
+            readItem('upgrade'),
+            readItem('regions'),
+            readItem('dormant'),
+            readItem('adoption'),
+            readItem('restore-test'),
+            readItem('maintenance'),
           ]),
         [null, null, null, null, null, null, null, null],
       ),
@@ -198,7 +185,7 @@ async function readAllAlarms(
 }
 
 async function readArchiveFacts(outputs: Outputs): Promise<Pick<StatusFacts, 'backupSizes' | 'unrestorable'>> {
-  const [backup, archive] = await Promise.all([readBackup(), readArchive()]);
+  const [backup, archive] = await Promise.all([readItem('backup'), readItem('archive')]);
   const gaps = await readUnrestorable(archive, () => output(outputs, 'BucketName'));
   if (backup?.last === undefined) return gaps;
   const { at, bytes, databaseBytes, archivedBytes } = backup.last;
@@ -260,7 +247,7 @@ function createReader() {
 async function withHolder(lock: StatusFacts['lock']): Promise<Pick<StatusFacts, 'lock' | 'holderEnded'>> {
   if (lock?.holder === undefined || !(await hasEnded(lock.holder))) return { lock, holderEnded: false };
   if (lock.isDrill) return { lock: freed(lock), holderEnded: false };
-  const again = await readLock();
+  const again = await readItem('lock');
   return { lock: again, holderEnded: again?.holder === lock.holder };
 }
 

@@ -5,7 +5,7 @@ import { beforeEach, expect, test } from '@jest/globals';
 import type { AuthState } from '#model/users/authRecord.ts';
 import { nameAuthPart } from '#model/users/splitAuth.ts';
 import type { ClusterRecord } from '../../../../agent/clients/aws/record.ts';
-import { readItem } from '../../../../tasks/aws/items.ts';
+import { readItemOf } from '../../../../tasks/aws/items.ts';
 import { awsWith } from './awsWith.ts';
 import { table, useLocalTable } from './localTable.ts';
 
@@ -51,7 +51,12 @@ test('a state is one plain item as long as DynamoDB takes that, and again once i
   await write(larger);
   expect(await recordOf(cluster).readAuth()).toMatchObject({ ...larger });
   await write(fitting);
-  expect(await readItem(openClient(), table, cluster, 'auth')).toEqual({ cluster, item: 'auth', token: 2, ...fitting });
+  expect(await readItemOf(openClient(), table, cluster, 'auth')).toEqual({
+    cluster,
+    item: 'auth',
+    token: 2,
+    ...fitting,
+  });
 });
 
 test.each([1, 2, 3])(
@@ -84,7 +89,7 @@ test('a reader whose parts are used again gets the newer state, and the table do
     for (const revision of ['2', '3']) await write(createLargeState(revision));
   });
   expect(await readRevision(slow)).toBe('3');
-  expect(await readItem(openClient(), table, cluster, nameAuthPart(2, 0))).toBeNull();
+  expect(await readItemOf(openClient(), table, cluster, nameAuthPart(2, 0))).toBeNull();
 });
 
 test('unchanged parts are not written again, and a routine read takes one request', async () => {

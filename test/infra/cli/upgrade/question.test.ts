@@ -14,7 +14,7 @@ await mockFunctionsOf(
 const { execute, watching } = await import('../../../../infra/cli/operations/execute.ts');
 const { canAsk, confirm } = await import('../../../../infra/cli/shared/confirm.ts');
 const { withCluster } = await import('../../../../infra/cli/shared/outputs.ts');
-const { readUpgrade } = await import('../../../../tasks/aws/record.ts');
+const { readItem } = await import('../../../../tasks/aws/record.ts');
 const { runCommand } = await import('../terminal.ts');
 
 const up = plainHop('minor', '2.3.8', '3.0.17');
@@ -40,8 +40,8 @@ function upgrade(options: string, hop: Hop, strategy: CheckedUpgrade['strategy']
     estimatedSeconds: 9,
   };
   jest.mocked(execute).mockResolvedValue(partly({ status: 'SUCCEEDED', output }));
-  if (strategy === null) jest.mocked(readUpgrade).mockRejectedValue(new Error('no answer'));
-  else jest.mocked(readUpgrade).mockResolvedValue(partly({ strategy }));
+  if (strategy === null) jest.mocked(readItem).mockRejectedValue(new Error('no answer'));
+  else jest.mocked(readItem).mockResolvedValue(partly({ strategy }));
   return runCommand(`upgrade ${options}`, 'terminal');
 }
 

@@ -72,8 +72,8 @@ describeTargets('the cluster record', (target) => {
   }
 
   test('is empty at first', async () => {
-    expect(await tasks.readBootstrap()).toBeNull();
-    expect(await tasks.readLock()).toBeNull();
+    expect(await tasks.readItem('bootstrap')).toBeNull();
+    expect(await tasks.readItem('lock')).toBeNull();
     for (const read of [agent.readBootstrap, agent.readLock, agent.readSettings, agent.readTurn])
       expect(await read()).toBeNull();
     expect(await agent.readStarted('i-1')).toBeNull();
@@ -104,7 +104,7 @@ describeTargets('the cluster record', (target) => {
     expect(await tasks.writeCreatedOnce('2026-01-01T00:00:01.000Z')).toBe(true);
     expect(await tasks.writeCreatedOnce('2026-01-01T00:00:02.000Z')).toBe(false);
     const created = { ...record, createdAt: '2026-01-01T00:00:01.000Z' };
-    expect(await tasks.readBootstrap()).toEqual(created);
+    expect(await tasks.readItem('bootstrap')).toEqual(created);
     expect(await agent.readBootstrap()).toEqual(created);
   });
 
@@ -169,7 +169,7 @@ describeTargets('the cluster record', (target) => {
     const racers = ['arn:x', 'arn:y', 'arn:z', 'arn:w'];
     const won = await Promise.all(racers.map((holder) => tasks.replaceLock(released, { ...free, holder, token: 2 })));
     expect(won.filter(Boolean)).toHaveLength(1);
-    expect((await tasks.readLock())?.holder).toBe(racers[won.indexOf(true)]);
+    expect((await tasks.readItem('lock'))?.holder).toBe(racers[won.indexOf(true)]);
   });
 
   test('keeps the first claim of a member', async () => {
