@@ -72,7 +72,7 @@ const rules: readonly Rule[] = [
     who: /^tasks\/recovery\/(?!decide)/,
     may: within(pure, 'tasks/', 'agent/(protocol|restore/|storage/|host/|clients/etcd/)', 'node:', 'p-map$'),
   },
-  { who: /^tasks\//, may: within(pure, 'tasks/', 'agent/(protocol|host/errors)', 'node:') },
+  { who: /^tasks\//, may: within(pure, 'tasks/', 'agent/(protocol|host/(errors|poll))', 'node:') },
   { who: /^workflows\//, may: within(pure, 'workflows/', 'tasks/operations.ts', 'aws-cdk-lib', 'constructs') },
   { who: /^infra\//, may: /^(?!test\/)/ },
 ];

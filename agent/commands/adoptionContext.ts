@@ -9,8 +9,8 @@ import type { DnsWithOldNames } from '../duties/runtime/services/dns.ts';
 import type { Transport } from '../duties/runtime/services/transport.ts';
 import type { ClusterState } from '../duties/runtime/view/clusterView.ts';
 import { describeError } from '../host/errors.ts';
+import { poll } from '../host/poll.ts';
 import { abandonedReason, type CommandContext, requireLock } from './commandContext.ts';
-import { poll } from './poll.ts';
 
 export interface AdoptionParts {
   readonly aws: Aws;

@@ -1,9 +1,9 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Fault } from '#model/reports/faults.ts';
 import { type AgentPhase, phaseText } from '#model/reports/phase.ts';
 import { corruptText } from '#model/rules/restoredCluster.ts';
 import { judge, type Observation } from '../duties/runtime/view/observe.ts';
 import type { Log } from '../host/log.ts';
+import { poll } from '../host/poll.ts';
 import type { Commands, HealthyMember } from '../protocol.ts';
 import { createWaitLog } from './waitLog.ts';
 
@@ -34,7 +34,8 @@ export async function awaitHealthy(
 ): Promise<HealthyMember> {
   const expected = { version: input.etcdVersion, members: input.members };
   const logWait = createWaitLog(context.log);
-  for (;;) {
+  const withinMs = () => context.withDataMs(input.timeoutMs);
+  const attempt = async (): Promise<HealthyMember | string> => {
     const observation = await context.observe();
     const { status, member } = observation;
     if (input.isRestored && status.alarms.includes('CORRUPT'))
@@ -62,17 +63,16 @@ export async function awaitHealthy(
         `etcd on ${context.name} exits repeatedly; its log is /var/log/etcd/etcd.log or the journal of etcd.service`,
       );
     }
-    const longestMs = context.withDataMs(input.timeoutMs);
-    if (performance.now() - context.receivedAtMs >= longestMs)
-      throw new Fault('MemberNotHealthy', describeTimeout(context, health, longestMs));
-    if (health.verdict !== 'healthy') logWait(health.reasons.join('; '));
-    await sleep(pollMs);
-  }
+    const reasons = health.verdict === 'healthy' ? '' : health.reasons.join('; ');
+    if (reasons !== '') logWait(reasons);
+    return reasons;
+  };
+  const failure = (reasons: string) => new Fault('MemberNotHealthy', describeTimeout(context, reasons, withinMs()));
+  return poll({ everyMs: pollMs, withinMs, sinceMs: context.receivedAtMs }, attempt, failure);
 }
 
-function describeTimeout(context: AwaitHealthyContext, health: ReturnType<typeof judge>, timeoutMs: number): string {
+function describeTimeout(context: AwaitHealthyContext, reasons: string, timeoutMs: number): string {
   const { phase, reason } = context.phase();
-  const reasons = health.verdict === 'healthy' ? [] : health.reasons;
   const state = phase === 'running' ? '' : `; the agent is ${phaseText[phase]}: ${reason}`;
-  return `the member ${context.name} was not healthy within ${timeoutMs / 1000} s: ${reasons.join('; ')}${state}`;
+  return `the member ${context.name} was not healthy within ${timeoutMs / 1000} s: ${reasons}${state}`;
 }

@@ -1,10 +1,10 @@
 /** Waits for membership changes of other instances. Polls this member's own list, which costs etcd no consensus. */
-import { setTimeout as sleep } from 'node:timers/promises';
+
 import { Fault } from '#model/reports/faults.ts';
 import { judge } from '../duties/runtime/view/observe.ts';
+import { poll } from '../host/poll.ts';
 import type { Commands, NewMember } from '../protocol.ts';
 import type { AwaitHealthyContext } from './awaitHealthy.ts';
-import { poll } from './poll.ts';
 import { createWaitLog } from './waitLog.ts';
 
 type Context = Omit<AwaitHealthyContext, 'phase'>;
@@ -20,7 +20,8 @@ export async function awaitNewMember(
   context: Context,
 ): Promise<NewMember> {
   const logWait = createWaitLog(context.log);
-  for (;;) {
+  const withinMs = () => context.withDataMs(timeoutMs);
+  const attempt = async (): Promise<NewMember | string> => {
     const { member, healthy } = await readMembers(context);
     const listed = member?.members ?? [];
     const newMember = listed.find(({ name, isLearner }) => name !== '' && !isLearner && !knownMembers.includes(name));
@@ -28,15 +29,12 @@ export async function awaitNewMember(
       return { name: newMember.name, instanceId: newMember.name, waitedMs: waitedMs(context) };
     const underway = listed.filter(({ name }) => !knownMembers.includes(name)).map(describeMember);
     const others = underway.length === 0 ? 'no new member' : underway.join(', ');
-    const longestMs = context.withDataMs(timeoutMs);
-    if (waitedMs(context) >= longestMs)
-      throw new Fault(
-        'NoNewMember',
-        `no new member joined within ${longestMs / 1000} s; ${context.name} lists ${others}`,
-      );
     logWait(`${context.name} ${healthy ? `lists ${others}` : 'is not healthy itself'}`);
-    await sleep(pollMs);
-  }
+    return others;
+  };
+  const failure = (others: string) =>
+    new Fault('NoNewMember', `no new member joined within ${withinMs() / 1000} s; ${context.name} lists ${others}`);
+  return poll({ everyMs: pollMs, withinMs, sinceMs: context.receivedAtMs }, attempt, failure);
 }
 
 /**

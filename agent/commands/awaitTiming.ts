@@ -1,9 +1,10 @@
 /** Waits until this agent has restarted its member for a new timing (`restartForSettings.ts`). */
-import { setTimeout as sleep } from 'node:timers/promises';
+
 import { sameTiming } from '#model/process/timing.ts';
 import { Fault } from '#model/reports/faults.ts';
 import type { Tuning } from '../duties/runtime/services/tuning.ts';
 import { judge } from '../duties/runtime/view/observe.ts';
+import { poll } from '../host/poll.ts';
 import type { Commands, TimedMember } from '../protocol.ts';
 import type { AwaitHealthyContext } from './awaitHealthy.ts';
 import type { CommandContext } from './commandContext.ts';
@@ -19,7 +20,8 @@ export async function awaitTiming(
   { identity, observe, receivedAtMs, withDataMs, tuning }: AwaitTimingContext,
 ): Promise<TimedMember> {
   let members = 1;
-  for (;;) {
+  const interval = `the heartbeat interval of ${timing.heartbeatIntervalMs} ms`;
+  const attempt = async (): Promise<TimedMember | string> => {
     const known = sameTiming(tuning.current()?.timing, timing);
     const applied = known && !tuning.isPending();
     const observation = await observe();
@@ -27,17 +29,12 @@ export async function awaitTiming(
     // While its own etcd restarts, it lists no members.
     members = Math.max(members, observation.member?.members.length ?? 0);
     const waitedMs = Math.round(performance.now() - receivedAtMs);
-    if (applied && health.verdict === 'healthy') return { member: identity.instanceId, waitedMs };
-    // Members restart one after the other, and this one may be the last. Each of them reads the same data when it
-    // starts.
-    if (waitedMs >= timeoutMs + members * withDataMs(0)) {
-      const interval = `the heartbeat interval of ${timing.heartbeatIntervalMs} ms`;
-      const failure = (why: string) => new Fault('MemberNotHealthy', `${identity.instanceId} ${why}`);
-      if (!known) throw failure(`has not read ${interval} from the cluster record`);
-      if (applied && health.verdict !== 'healthy')
-        throw failure(`runs with ${interval} and is not healthy: ${health.reasons.join('; ')}`);
-      throw failure(`has not restarted with ${interval}: all other members must be healthy first`);
-    }
-    await sleep(pollMs);
-  }
+    if (!known) return `has not read ${interval} from the cluster record`;
+    if (!applied) return `has not restarted with ${interval}: all other members must be healthy first`;
+    if (health.verdict !== 'healthy') return `runs with ${interval} and is not healthy: ${health.reasons.join('; ')}`;
+    return { member: identity.instanceId, waitedMs };
+  };
+  // Members restart one after the other, and this one may be the last. Each of them reads the same data when it starts.
+  const patience = { everyMs: pollMs, withinMs: () => timeoutMs + members * withDataMs(0), sinceMs: receivedAtMs };
+  return poll(patience, attempt, (why) => new Fault('MemberNotHealthy', `${identity.instanceId} ${why}`));
 }

@@ -18,9 +18,9 @@ import {
 import { compareData } from '../duties/comparison/compareData.ts';
 import type { ClusterState } from '../duties/runtime/view/clusterView.ts';
 import { describeError, fallBackTo } from '../host/errors.ts';
+import { poll } from '../host/poll.ts';
 import type { BackedUp, Commands } from '../protocol.ts';
 import type { CommandContext } from './commandContext.ts';
-import { poll } from './poll.ts';
 
 /**
  * Backs up this member for the cluster. Fails if members hold different data: the backup could contain the wrong data,

@@ -11,6 +11,7 @@ import { type CurrentClient, connectToRunningEtcd } from '../clients/etcd/curren
 import { readEtcdVersion } from '../clients/etcd/etcdClient.ts';
 import { cancelDowngrade, enableDowngrade } from '../clients/etcd/etcdDowngrade.ts';
 import { describeError, fallBackTo } from '../host/errors.ts';
+import { attempts } from '../host/poll.ts';
 import type { Commands, ReportedVersion } from '../protocol.ts';
 import { type CommandContext, requireLock } from './commandContext.ts';
 import { createWaitLog } from './waitLog.ts';
@@ -34,7 +35,14 @@ export async function prepareDowngrade(
   const { address, instanceId: member } = identity;
   const logWait = createWaitLog(context.log);
   let last = '';
-  while (performance.now() - receivedAtMs <= timeoutMs) {
+  const patience = {
+    everyMs: downgradePollMs,
+    withinMs: timeoutMs,
+    sinceMs: receivedAtMs,
+    isStrict: true,
+    isInclusive: true,
+  };
+  for await (const _ of attempts(patience)) {
     if (!isOlderMinor(clusterVersion, disk.member()?.version ?? null)) return { member };
     try {
       const { server: version, cluster, storage } = await readEtcdVersion(address, callTimeoutMs);
@@ -49,7 +57,6 @@ export async function prepareDowngrade(
       last = describeError(error);
     }
     logWait(`${member} lacks the storage version ${clusterVersion}: ${last}`);
-    await sleep(downgradePollMs);
   }
   throw new Fault(
     'ClusterVersionNotReached',
@@ -70,7 +77,8 @@ export async function awaitClusterVersion(
   const { identity, receivedAtMs } = context;
   const logWait = createWaitLog(context.log);
   let last = '';
-  while (performance.now() - receivedAtMs <= timeoutMs) {
+  const patience = { everyMs: pollMs, withinMs: timeoutMs, sinceMs: receivedAtMs, isStrict: true, isInclusive: true };
+  for await (const _ of attempts(patience)) {
     try {
       const { client, server: version, cluster } = await ownClient(context);
       if (clusterVersion === '' || cluster === clusterVersion) {
@@ -85,7 +93,6 @@ export async function awaitClusterVersion(
       last = describeError(error);
     }
     logWait(`${identity.instanceId} does not serve with the new cluster version: ${last}`);
-    await sleep(pollMs);
   }
   throw new Fault(
     'ClusterVersionNotReached',

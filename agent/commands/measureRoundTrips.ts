@@ -2,9 +2,10 @@
  * Measures the round-trip time to other instances. Tests both etcd ports, since a security group may allow only one of
  * them.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
+
 import { clientPort, peerPort } from '#model/dns/addresses.ts';
 import { fallBackTo } from '../host/errors.ts';
+import { pollUntil } from '../host/poll.ts';
 import { type RoundTripOptions, roundTripMs } from '../host/roundTrip.ts';
 import type { Commands, MeasuredRoundTrips, RoundTrip } from '../protocol.ts';
 
@@ -44,12 +45,15 @@ export async function measureRoundTrips(
 type Attempt = Pick<RoundTripOptions, 'localAddress' | 'timeoutMs'>;
 
 /** Retries an address until both ports answered or the time is over. */
-async function waitFor(silent: RoundTrip, attempt: Attempt, untilMs: number): Promise<RoundTrip> {
-  for (let measured = silent; ; measured = await measure(silent.address, attempt)) {
-    if (measured.ms !== null || performance.now() >= untilMs) return measured;
-    // Without a route, the error is immediate.
-    await sleep(Math.min(attempt.timeoutMs, longestPauseMs));
-  }
+function waitFor(silent: RoundTrip, attempt: Attempt, untilMs: number): Promise<RoundTrip> {
+  // Without a route, the error is immediate.
+  const patience = { everyMs: Math.min(attempt.timeoutMs, longestPauseMs), withinMs: untilMs - performance.now() };
+  const known = [silent];
+  return pollUntil(
+    patience,
+    () => known.pop() ?? measure(silent.address, attempt),
+    ({ ms }) => ms !== null,
+  );
 }
 
 async function measure(address: string, attempt: Attempt): Promise<RoundTrip> {

@@ -5,9 +5,9 @@ import { Fault } from '#model/reports/faults.ts';
 import { inactiveFunctionErrors, longestActivationMs } from '#model/reports/inactiveFunction.ts';
 import { AwsCallError } from '../clients/aws/awsErrors.ts';
 import { describeError } from '../host/errors.ts';
+import { poll } from '../host/poll.ts';
 import type { Commands, ReconfiguredMember } from '../protocol.ts';
 import { type CommandContext, requireLock } from './commandContext.ts';
-import { poll } from './poll.ts';
 import { upgradeMember } from './upgradeMember.ts';
 
 /** etcd reads its certificates at each handshake, so the first handshake shows the new one. */

@@ -3,7 +3,6 @@
  * allows it.
  */
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import { type MemberSpec, withStart } from '#model/process/arguments.ts';
 import { type Start, sameStart } from '#model/record/start.ts';
 import { Fault } from '#model/reports/faults.ts';
@@ -13,8 +12,8 @@ import type { TurnInHand } from '../duties/runtime/membershipTurns.ts';
 import { judge } from '../duties/runtime/view/observe.ts';
 import { toStopFacts } from '../duties/stopping/stopFacts.ts';
 import { describeError, fallBackTo } from '../host/errors.ts';
+import { attempts, poll } from '../host/poll.ts';
 import { type CommandContext, requireLock } from './commandContext.ts';
-import { poll } from './poll.ts';
 import { getCurrentStart } from './stepActions.ts';
 import { type EtcdSwap, swapEtcd } from './swapEtcd.ts';
 
@@ -70,11 +69,10 @@ async function restoreRelease(failed: Start, context: CommandContext): Promise<s
   if (closed !== null) return `it was not rolled back, since ${closed}`;
   if (sameStart(getCurrentStart(runs, context), failed)) await swapWhenSafe(runs, previous, context);
   const { version } = disk.member() ?? previous;
-  const deadline = performance.now() + healthyWithinMs;
-  while (performance.now() < deadline && !supervisor.crashLooping) {
+  for await (const _ of attempts({ everyMs: pollMs, withinMs: healthyWithinMs, isStrict: true })) {
+    if (supervisor.crashLooping) break;
     if (judge(await context.observe(), { version }).verdict === 'healthy')
       return `it runs ${version} again and is healthy`;
-    await sleep(pollMs);
   }
   if (!refusesDowngrade.test(await supervisor.lastOutput().catch(fallBackTo(''))))
     return `${identity.instanceId} was rolled back to ${version} and is not healthy yet`;

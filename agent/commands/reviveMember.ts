@@ -9,10 +9,10 @@ import { stepTimeoutMs } from '#model/rules/deadlines.ts';
 import { whyNoWayBack } from '#model/versions/hops.ts';
 import { dataSize } from '#storage/dataDir.ts';
 import { judge } from '../duties/runtime/view/observe.ts';
+import { poll } from '../host/poll.ts';
 import type { Commands } from '../protocol.ts';
 import type { CommandContext } from './commandContext.ts';
 import { installRelease } from './installRelease.ts';
-import { poll } from './poll.ts';
 import { swapWhenSafe } from './restoreRelease.ts';
 
 const pollMs = 500;

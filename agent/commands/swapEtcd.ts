@@ -12,8 +12,8 @@ import { type ClusterState, isAlone } from '../duties/runtime/view/clusterView.t
 import { choosePeerForChanges } from '../duties/runtime/view/peers.ts';
 import { describeError } from '../host/errors.ts';
 import { buildEtcdCommand } from '../host/etcdProcess.ts';
+import { poll } from '../host/poll.ts';
 import type { CommandContext } from './commandContext.ts';
-import { poll } from './poll.ts';
 
 export interface EtcdSwap {
   readonly from: MemberSpec;

@@ -5,9 +5,9 @@ import { selectFirstNames } from '#model/reports/shortTexts.ts';
 import { servesV2Api } from '#model/versions/minors.ts';
 import { readKeysOfEvents, readModifiedKeys, readV2Counts } from '../clients/etcd/etcdV2Use.ts';
 import { describeError } from '../host/errors.ts';
+import { poll } from '../host/poll.ts';
 import type { Commands } from '../protocol.ts';
 import type { CommandContext } from './commandContext.ts';
-import { poll } from './poll.ts';
 
 const callTimeoutMs = 3_000;
 const untilIdle = { everyMs: 100, withinMs: 1_000 };

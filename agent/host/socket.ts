@@ -4,7 +4,7 @@
  */
 import { chmodSync, mkdirSync, rmSync } from 'node:fs';
 import { connect, createServer, type Server } from 'node:net';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { attempts } from './poll.ts';
 
 /** The path of a socket has at most 108 bytes, so both sides change to its folder and use the file name only. */
 const name = 'agent.sock';
@@ -48,16 +48,15 @@ export function listenOnSocket(folder: string, answer: (line: string) => Promise
  */
 export async function sendToAgent(folder: string, line: string, timeoutMs: number): Promise<string> {
   const deadline = performance.now() + timeoutMs;
-  for (;;) {
+  let reason = '';
+  for await (const _ of attempts({ everyMs: 100, withinMs: timeoutMs }))
     try {
       process.chdir(folder);
       return await sendOnce(line, deadline - performance.now());
     } catch (error) {
-      if (performance.now() >= deadline)
-        throw new Error(`the agent does not answer on ${folder}/${name}: ${(error as Error).message}`);
-      await sleep(100);
+      reason = (error as Error).message;
     }
-  }
+  throw new Error(`the agent does not answer on ${folder}/${name}: ${reason}`);
 }
 
 function sendOnce(line: string, timeoutMs: number): Promise<string> {

@@ -1,9 +1,9 @@
 /** The tasks that change the record of the adoption, and the old group. */
 import { hash } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { type AdoptionRecord, hasReached } from '#model/record/adoption.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { describeError } from '../../agent/host/errors.ts';
+import { epochClock, pollUntil } from '../../agent/host/poll.ts';
 import { environment } from '../aws/environment.ts';
 import { emptyGroup, findGroup, resumeProcesses, suspendProcesses } from '../aws/group.ts';
 import { audit, protectTable, readItem, writeBootstrapOnce } from '../aws/record.ts';
@@ -114,16 +114,16 @@ const terminatesWithinMs = 60_000;
  * guide: instance scale-in protection; suspend and resume processes).
  */
 async function whyStillRunning(name: string): Promise<string | null> {
-  for (const deadline = Date.now() + terminatesWithinMs; ; await sleep(2_000)) {
-    const why = await findGroup(homeRegion(), name).then(
+  const read = () =>
+    findGroup(homeRegion(), name).then(
       (group) => {
         const staying = group === null ? [] : stayingIds([group]);
         return staying.length === 0 ? null : `${name} has the size 0, but does not terminate ${staying.join(', ')}`;
       },
       (error: Error) => `the instances of ${name} cannot be read (${describeError(error)})`,
     );
-    if (why === null || Date.now() > deadline) return why;
-  }
+  const patience = { everyMs: 2_000, withinMs: terminatesWithinMs, clock: epochClock, isInclusive: true };
+  return pollUntil(patience, read, (why) => why === null);
 }
 
 async function changeRecord(

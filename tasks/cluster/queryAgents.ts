@@ -1,7 +1,7 @@
 /** Queries the agents of several members at the same time. */
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import { describeError } from '../../agent/host/errors.ts';
+import { epochClock, pollUntil } from '../../agent/host/poll.ts';
 import type { Commands } from '../../agent/protocol.ts';
 import type { ClusterInstance } from '../aws/instances.ts';
 import { answerTimeoutMs, sendToAgent } from '../aws/runCommand.ts';
@@ -72,13 +72,9 @@ export async function retryTransientProblems<Result>(
   query: () => Promise<Attempt<Result>>,
   forMs = retryForMs,
 ): Promise<Result> {
-  const deadline = Date.now() + forMs;
-  for (let pauseMs = pauseStepMs; ; pauseMs += pauseStepMs) {
-    const { answer, passing } = await query();
-    const leftMs = deadline - Date.now();
-    if (passing.length === 0 || leftMs < 0) return answer;
-    await sleep(Math.min(pauseMs, leftMs));
-  }
+  const everyMs = (pauses: number, leftMs: number) => Math.min((pauses + 1) * pauseStepMs, leftMs);
+  const patience = { everyMs, withinMs: forMs, clock: epochClock, isInclusive: true };
+  return (await pollUntil(patience, query, ({ passing }) => passing.length === 0)).answer;
 }
 
 /** As retryTransientProblems for `betweenStepsMs`. Late queries get a shorter timeout, of about 20 s at least. */

@@ -1,5 +1,5 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { fallBackTo } from '../../agent/host/errors.ts';
+import { attempts, epochClock } from '../../agent/host/poll.ts';
 import type { Capacity, Sizes } from '../aws/group.ts';
 import { endRetention, lastLaunchFailure, readGroup, setSizes } from '../aws/group.ts';
 import { isBeingDeleted, stackStatus } from '../aws/stacks.ts';
@@ -69,15 +69,15 @@ const lasting = /vCPU limit|Free Tier/;
  * instances that are only slow.
  */
 async function awaitInstances(region: string, wanted: number): Promise<void> {
-  for (const deadline = Date.now() + launchMs; ; await sleep(pollMs)) {
+  let error: Error | null = null;
+  for await (const _ of attempts({ everyMs: pollMs, withinMs: launchMs, clock: epochClock, isInclusive: true })) {
     const { name, instances } = await readGroup(region);
     const inService = instances.filter(({ lifecycleState }) => lifecycleState === 'InService').length;
     if (inService >= wanted) return;
-    const [failure, isLate] = [await lastLaunchFailure(region), Date.now() > deadline];
-    if (failure !== null && (isLate || lasting.test(failure)))
-      throw new Error(
-        `the Auto Scaling group ${name} has ${inService} of ${wanted} instances: ${failure} (docs/runbook.md#instances-not-in-service)`,
-      );
-    if (isLate) return;
+    const failure = await lastLaunchFailure(region);
+    const finding = `the Auto Scaling group ${name} has ${inService} of ${wanted} instances`;
+    error = failure === null ? null : new Error(`${finding}: ${failure} (docs/runbook.md#instances-not-in-service)`);
+    if (failure !== null && lasting.test(failure)) break;
   }
+  if (error !== null) throw error;
 }

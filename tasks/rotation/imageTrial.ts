@@ -3,9 +3,9 @@
  * the group replaces no unhealthy instance, whose successor would get the untried image too.
  */
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { RotationRecord } from '#model/record/rotationRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
+import { epochClock, pollUntil } from '../../agent/host/poll.ts';
 import { maintenanceSettings } from '../aws/environment.ts';
 import type { GroupState } from '../aws/group.ts';
 import { readGroup, resumeProcesses, suspendProcesses } from '../aws/group.ts';
@@ -50,8 +50,12 @@ export async function launchOnTrial(
   try {
     await writeImage(region, 'launch', image);
     await raise();
-    const deadline = Date.now() + launchMs;
-    while (stayingIds([await readGroup(region)]).length < wanted && Date.now() < deadline) await sleep(1_000);
+    const patience = { everyMs: 1_000, withinMs: launchMs, clock: epochClock };
+    await pollUntil(
+      patience,
+      () => readGroup(region),
+      (launching) => stayingIds([launching]).length >= wanted,
+    );
   } finally {
     await launchProven(region, true);
     await resumeReplacements();

@@ -5,8 +5,8 @@ import { whyNotStop } from '#model/rules/stopping.ts';
 import type { ClusterState } from '../../duties/runtime/view/clusterView.ts';
 import { findPeer } from '../../duties/runtime/view/peers.ts';
 import { toStopFacts } from '../../duties/stopping/stopFacts.ts';
+import { poll } from '../../host/poll.ts';
 import type { CommandContext } from '../commandContext.ts';
-import { poll } from '../poll.ts';
 
 export interface OtherMember {
   readonly name: string;

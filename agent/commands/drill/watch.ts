@@ -14,9 +14,9 @@ import { createEtcdClient, readEtcdVersion } from '../../clients/etcd/etcdClient
 import { writeNothing } from '../../clients/etcd/etcdProbeWrite.ts';
 import { findPeer } from '../../duties/runtime/view/peers.ts';
 import { describeError, fallBackTo } from '../../host/errors.ts';
+import { poll } from '../../host/poll.ts';
 import type { Commands, WatchedDrill } from '../../protocol.ts';
 import type { CommandContext } from '../commandContext.ts';
-import { poll } from '../poll.ts';
 import { drillPatience, listMembersBesides, readWhetherDrillRuns } from './lastCheck.ts';
 
 export interface DrillWatch {

@@ -18,6 +18,7 @@ import { LogDamage } from '#storage/wal/damage.ts';
 import { connectToRunningEtcd } from '../../clients/etcd/currentClient.ts';
 import { countOpenSnapshots } from '../../clients/etcd/etcdSnapshot.ts';
 import { describeError, fallBackTo, logIfProgrammingError } from '../../host/errors.ts';
+import { attempts } from '../../host/poll.ts';
 import type { AgentBasics } from '../runtime/basics.ts';
 import type { Backups } from '../runtime/services/backups.ts';
 import type { Observation } from '../runtime/view/observe.ts';
@@ -236,16 +237,16 @@ export function createBackups(parts: AgentBasics & { readonly observe: () => Pro
     async makeLastBackup() {
       leavingSinceMs ??= nowMs();
       const sinceMs = leavingSinceMs;
-      const untilMs = nowMs() + stepTimeoutMs(lastBackupMs, dataSize(layout.dataDir));
+      const withinMs = stepTimeoutMs(lastBackupMs, dataSize(layout.dataDir));
+      const patience = { everyMs: pollMs, withinMs, clock: { ...clock, monotonicMs: nowMs }, isStrict: true };
       let failure = 'another member is making it';
-      while (nowMs() < untilMs) {
+      for await (const _ of attempts(patience)) {
         const mayLeave = await takeLastBackupStep(sinceMs).catch((error: Error) => {
           failure = describeError(error);
           log('no last backup yet', { error: failure }, 'warn');
           return false;
         });
         if (mayLeave) return;
-        await clock.sleep(pollMs);
       }
       throw new Error(`the last backup is not complete: ${failure}`);
     },

@@ -16,6 +16,7 @@ import type { Upload } from '../../host/bucket.ts';
 import type { Clock } from '../../host/clock.ts';
 import { fallBackTo } from '../../host/errors.ts';
 import { freeBytes } from '../../host/files.ts';
+import { poll } from '../../host/poll.ts';
 import { spooling } from '../../host/spool.ts';
 import { bucketKeys } from '../../protocol.ts';
 import type { AgentBasics } from '../runtime/basics.ts';
@@ -145,13 +146,10 @@ export async function createLockingUpload(
 
 /** Waits until this member has applied an entry. A follower can lag, and its backup must reach the archived log. */
 async function awaitAppliedIndex(index: number, address: string, clock: Clock): Promise<void> {
-  const deadlineMs = clock.monotonicMs() + reachesWithinMs;
-  for (;;) {
+  await poll({ everyMs: pollMs, withinMs: reachesWithinMs, clock, isInclusive: true }, async () => {
     const { client } = await connectToRunningEtcd(address, callTimeoutMs);
-    if ((await client.appliedIndex()) >= index) return;
-    if (clock.monotonicMs() > deadlineMs) throw new Error(`this member has not received entry ${index} of the log yet`);
-    await clock.sleep(pollMs);
-  }
+    return (await client.appliedIndex()) >= index ? null : `this member has not received entry ${index} of the log yet`;
+  });
 }
 
 /**

@@ -6,6 +6,7 @@ import { type DataVerdict, listDiffering } from '#model/data/memberData.ts';
 import { type ComparisonRecord, isRunning, plannedComparisonMs } from '#model/data/sharedComparison.ts';
 import type { ClusterRecord } from '../../clients/aws/record.ts';
 import { describeError } from '../../host/errors.ts';
+import { attempts } from '../../host/poll.ts';
 import { repeatDuring } from '../../host/repeatDuring.ts';
 import type { AgentContext } from '../runtime/context.ts';
 import type { ClusterState } from '../runtime/view/clusterView.ts';
@@ -24,7 +25,7 @@ export type CompareLarge = (
 
 const claimMs = 30_000;
 const renewEveryMs = 10_000;
-const attempts = 2;
+const mostOwnAttempts = 2;
 const pollMs = 1_000;
 
 /** Returns the result of a comparison that ends after this call; no verdict if none does within its deadline. */
@@ -43,11 +44,12 @@ export const compareOrShare: CompareLarge = async (access, state, databaseBytes)
     // The members can have changed during the wait, or during the first attempt.
     const compare = async () => compareFiles(access, (await readClusterView()).state ?? state, limits);
     const own = await compareUnderClaim(access, recorded, compare);
-    return own?.result.verdict === 'unknown' && ++ownAttempts < attempts ? null : own;
+    return own?.result.verdict === 'unknown' && ++ownAttempts < mostOwnAttempts ? null : own;
   }
 
   let reason = 'the comparison has not ended in time';
-  for (; clock.monotonicMs() < limits.deadlineMs; await clock.sleep(pollMs))
+  const withinMs = limits.deadlineMs - clock.monotonicMs();
+  for await (const _ of attempts({ everyMs: pollMs, withinMs, clock, isStrict: true }))
     try {
       const comparison = await takeStep();
       if (comparison !== null) return comparison;

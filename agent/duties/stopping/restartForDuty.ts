@@ -1,5 +1,6 @@
 import { type StopFacts, type StopPurpose, whyNotStop } from '#model/rules/stopping.ts';
 import { planHandOver } from '#model/rules/successors.ts';
+import { pollUntil } from '../../host/poll.ts';
 import type { Draining } from '../dns/drain.ts';
 import type { AgentContext } from '../runtime/context.ts';
 import type { ClusterView } from '../runtime/view/clusterView.ts';
@@ -30,7 +31,8 @@ export async function restartAndUndrain(
 ): Promise<string | null> {
   const { clock, etcd } = context;
   async function awaitHealthy(deadlineMs: number): Promise<void> {
-    while (!(await observe()).status.readAndWrite.ok && clock.monotonicMs() < deadlineMs) await clock.sleep(pollMs);
+    const patience = { everyMs: pollMs, withinMs: deadlineMs - clock.monotonicMs(), clock };
+    await pollUntil(patience, observe, ({ status }) => status.readAndWrite.ok);
   }
   try {
     // Taking the turn would already drain the member.

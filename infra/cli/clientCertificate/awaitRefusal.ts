@@ -1,5 +1,5 @@
 /** Waits until every member refuses the keys that have been revoked so far. */
-import { setTimeout as sleep } from 'node:timers/promises';
+import { pollUntil } from '../../../agent/host/poll.ts';
 import { isStopped } from '../../../tasks/cluster/decide/clusterPicture.ts';
 import { say } from '../shared/invocation.ts';
 import type { Outputs } from '../shared/outputs.ts';
@@ -21,23 +21,24 @@ const pollMs = 2_000;
 
 /** Returns what is still open after a minute; empty lists as soon as nothing is. */
 export async function awaitRefusal(outputs: Outputs): Promise<OpenMembers> {
-  const deadlineMs = performance.now() + longestWaitMs;
   /** From the first read, so that later revocations do not prolong the wait. */
   let revocations: number | undefined;
   let shown = '';
-  for (;;) {
+  const read = async (): Promise<OpenMembers> => {
     const facts = await readStatus(outputs, { isBrief: true }).catch((error: Error) => {
       say(`The members could not be read: ${error.message}`);
       return null;
     });
     revocations ??= facts?.takenBack?.revocations;
-    const open = facts === null ? { stillAccepting: [], unknown: ['AWS'] } : findOpenMembers(facts, revocations);
-    const awaited = [...open.stillAccepting, ...open.unknown].join(', ');
-    if (awaited === '' || performance.now() >= deadlineMs) return open;
+    return facts === null ? { stillAccepting: [], unknown: ['AWS'] } : findOpenMembers(facts, revocations);
+  };
+  return pollUntil({ everyMs: pollMs, withinMs: longestWaitMs }, read, ({ stillAccepting, unknown }) => {
+    const awaited = [...stillAccepting, ...unknown].join(', ');
+    if (awaited === '') return true;
     if (awaited !== shown) say(`Waiting up to a minute until the members refuse new connections: ${awaited}`);
     shown = awaited;
-    await sleep(pollMs);
-  }
+    return false;
+  });
 }
 
 /** @param revocations undefined: the table could not be read */

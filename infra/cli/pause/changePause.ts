@@ -1,8 +1,8 @@
 /** Writes a pause or its end to the record, and waits until the agents report it. */
 
 import { randomUUID } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { beginPause, describeForAudit, type PauseRequest, type ScopedPause } from '#model/record/pause.ts';
+import { attempts } from '../../../agent/host/poll.ts';
 import { hasEnded } from '../../../tasks/aws/executions.ts';
 import { audit, putPause, readActiveRegions, readItem } from '../../../tasks/aws/record.ts';
 import { readRegionGroup } from '../../../tasks/cluster/readInstances.ts';
@@ -103,14 +103,13 @@ async function awaitConfirmation(
   outputs: Outputs,
 ): Promise<string | null> {
   const own = expected.filter((one) => one.instanceId === null || one.instanceId === instanceId);
-  for (const untilMs = performance.now() + confirmedWithinMs; ; await sleep(pollMs)) {
+  for await (const _ of attempts({ everyMs: pollMs, withinMs: confirmedWithinMs })) {
     const described = await describeAgent(instanceId, outputs).catch((error: Error) => error);
     if (described instanceof Error) return described.message;
     const obeyed = described.interventions.pauses;
     const isConfirmed = ({ instanceId: scope, at, until }: ScopedPause) =>
       obeyed.find((one) => one.instanceId === scope)?.until === (until === at ? undefined : until);
     if (own.every(isConfirmed)) return null;
-    if (performance.now() >= untilMs)
-      return `its agent has not read the change, and may not reach DynamoDB. ${adviceWithoutRecord}`;
   }
+  return `its agent has not read the change, and may not reach DynamoDB. ${adviceWithoutRecord}`;
 }

@@ -1,5 +1,7 @@
 /** What a step uses to report its progress and to wait. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { systemClock } from '../../../agent/host/clock.ts';
+import { attempts } from '../../../agent/host/poll.ts';
 
 export interface Progress {
   /** Shows a line. The report has the last lines of a step that fails. */
@@ -12,10 +14,12 @@ const pollMs = 2_000;
 
 /** Returns a function that pauses between two reads. It throws after the time limit, and after Ctrl-C. */
 export function pauses({ signal }: Progress, minutes: number): (what: string) => Promise<void> {
-  const deadline = performance.now() + minutes * 60_000;
+  const clock = { ...systemClock, sleep: (ms: number) => sleep(ms, undefined, { signal }) };
+  const reads = attempts({ everyMs: pollMs, withinMs: minutes * 60_000, clock, isInclusive: true });
+  // The first read needs no pause.
+  void reads.next();
   return async (what) => {
-    if (performance.now() > deadline) throw new Error(`after ${minutes} minutes, ${what}`);
-    await sleep(pollMs, undefined, { signal });
+    if ((await reads.next()).done) throw new Error(`after ${minutes} minutes, ${what}`);
   };
 }
 

@@ -1,6 +1,6 @@
 /** Finds the members through the cluster's SRV name, as a client does. */
 import { promises } from 'node:dns';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { poll } from '../../../agent/host/poll.ts';
 import type { DnsServer } from '../aws/dns/index.ts';
 
 export interface Followed {
@@ -45,13 +45,12 @@ export function resolverOf({ address, port }: Pick<DnsServer, 'address' | 'port'
 }
 
 async function firstAnswer(resolver: promises.Resolver, domain: string): Promise<readonly string[]> {
-  for (const deadline = performance.now() + firstAnswerMs; ; await sleep(askAgainMs)) {
+  return poll({ everyMs: askAgainMs, withinMs: firstAnswerMs }, async () => {
     const found = await discover(resolver, domain).catch((error: Error) => error);
     if (!(found instanceof Error) && found.length > 0) return found;
-    if (performance.now() < deadline) continue;
     const why = found instanceof Error ? `: ${found.message}` : '';
-    throw new Error(`no SRV records for the members in ${domain} within ${firstAnswerMs / 1000} s${why}`);
-  }
+    return `no SRV records for the members in ${domain} within ${firstAnswerMs / 1000} s${why}`;
+  });
 }
 
 /** Both services that etcd's clients look up. A cluster that migrates to TLS has records of both. */

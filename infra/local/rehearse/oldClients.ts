@@ -1,5 +1,6 @@
 /** The clients of an old cluster. They resolve its name `etcd-server` whenever the previous answer has expired. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { attempts } from '../../../agent/host/poll.ts';
 import type { LocalAws } from '../aws/localAws.ts';
 import { oldNames } from '../aws/predecessor/stack.ts';
 import { type Clients, clientVersionAt } from './clients.ts';
@@ -26,7 +27,7 @@ export async function startOldClients(localAws: LocalAws, etcd: string, everyMs:
 
   /** Returns the keys of each member; null if one does not answer in time. An election can outlast the operation. */
   async function readAll() {
-    for (const deadline = performance.now() + 2 * timeoutMs; performance.now() < deadline; await sleep(pauseMs)) {
+    for await (const _ of attempts({ everyMs: pauseMs, withinMs: 2 * timeoutMs, isStrict: true })) {
       const reads = (await resolve()).addresses.map((address) => readFolder(address, version, loadFolder, timeoutMs));
       const stored = await Promise.all(reads).catch(() => null);
       if (stored !== null) return stored;

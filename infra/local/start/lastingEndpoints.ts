@@ -1,8 +1,8 @@
 /** The endpoints of a local cluster that outlast its members: the three names, their ports, and the load balancer. */
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import { clientPort, clientUrl } from '#model/dns/addresses.ts';
 import { endpointNames, endpointUrls } from '#model/dns/endpointNames.ts';
+import { pollUntil } from '../../../agent/host/poll.ts';
 import { output } from '../../cli/shared/outputs.ts';
 import type { DnsServer } from '../aws/dns/index.ts';
 import type { Endpoints } from './endpoints.ts';
@@ -51,10 +51,6 @@ export async function openLastingEndpoints(
         loadBalancer: { clientUrl: clientUrl(balancer, tls), address: dns.addressesOf(balancer)[0] ?? '' },
       }),
     }),
-    async missingNames() {
-      const deadline = performance.now() + namesTimeoutMs;
-      while (missing().length > 0 && performance.now() < deadline) await sleep(pollMs);
-      return missing();
-    },
+    missingNames: () => pollUntil({ everyMs: pollMs, withinMs: namesTimeoutMs }, missing, ({ length }) => length === 0),
   };
 }

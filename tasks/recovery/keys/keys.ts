@@ -1,11 +1,11 @@
 /** The tasks of RestoreKeys. */
 
 import { stat } from 'node:fs/promises';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Fault } from '#model/reports/faults.ts';
 import { getMinorFacts, needsV2Flag, servesV2Api } from '#model/versions/minors.ts';
 import { appendChecksum, getDatabasePath } from '#storage/bbolt/database.ts';
 import { keysOf } from '../../../agent/clients/etcd/etcdKeys.ts';
+import { attempts } from '../../../agent/host/poll.ts';
 import { bucketKeys } from '../../../agent/protocol.ts';
 import { hasV2Keys } from '../../../agent/restore/raiseRevisions.ts';
 import { clusterInstances } from '../../aws/instances.ts';
@@ -110,16 +110,15 @@ const healthyWithinMs = 25_000;
 
 /** @throws Fault `PreflightFailed` if no member accepts writes */
 async function awaitHealthyMember(execution: string): Promise<{ readonly instanceId: string }> {
-  for (const deadlineMs = performance.now() + healthyWithinMs; ; await sleep(1_000)) {
+  for await (const _ of attempts({ everyMs: 1_000, withinMs: healthyWithinMs })) {
     const reports = await describeRunning(await clusterInstances(), execution);
     const member = reports.find(({ description }) => description?.health.verdict === 'healthy');
     if (member !== undefined) return member;
-    if (performance.now() >= deadlineMs)
-      throw new Fault(
-        'PreflightFailed',
-        'no member accepts writes: see etcd-appliance status. The keys can still be read without "put"',
-      );
   }
+  throw new Fault(
+    'PreflightFailed',
+    'no member accepts writes: see etcd-appliance status. The keys can still be read without "put"',
+  );
 }
 
 /**

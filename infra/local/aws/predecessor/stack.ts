@@ -1,6 +1,7 @@
 /** Creates the resources of a stack of the appliance: a launch template, an Auto Scaling group and a hosted zone. */
-import { setTimeout as sleep } from 'node:timers/promises';
+
 import { clientUrl } from '#model/dns/addresses.ts';
+import { poll } from '../../../../agent/host/poll.ts';
 import { zonesOf } from '../ec2/index.ts';
 import type { LocalAws } from '../localAws.ts';
 import { documents } from '../wire/documents.ts';
@@ -46,9 +47,8 @@ export async function openOldStack(localAws: LocalAws, options: OldStackOptions)
     createGroup(localAws, members, { ...options, roundMs, zoneId: zone.id, domain: oldNames.domain });
   const addresses = () => zones.get(zone.id).recordSets.find(({ Type }) => Type === 'A')?.ResourceRecords ?? [];
   const longestMs = (localAws.context.slow?.bootMs ?? 0) + roundsToStart * Math.max(roundMs, usualRoundMs);
-  for (const beganMs = performance.now(); addresses().length < members; await sleep(200))
-    if (performance.now() - beganMs > longestMs)
-      throw new Error(`the old cluster has not started within ${longestMs / 1_000} s: see aws.log in the data folder`);
+  const failure = `the old cluster has not started within ${longestMs / 1_000} s: see aws.log in the data folder`;
+  await poll({ everyMs: 200, withinMs: longestMs }, async () => (addresses().length < members ? failure : null));
   const endpoints = addresses().map(({ Value = '' }) => clientUrl(Value));
   const created = { ...oldNames, hostedZoneId: zone.id, endpoints: endpoints.sort() };
   stacks.put(created.stack, created);
