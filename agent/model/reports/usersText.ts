@@ -11,11 +11,16 @@ export const decodeUtf8 = (bytes: string): string => Buffer.from(bytes, 'latin1'
 export const encodeUtf8 = (text: string): string => Buffer.from(text).toString('latin1');
 export const isText = (bytes: string): boolean => encodeUtf8(decodeUtf8(bytes)) === bytes;
 
-const escapeAsHex = (bytes: string): string => Buffer.from(bytes, 'latin1').toString('hex').replaceAll(/../g, '\\x$&');
+/** The local page escapes with these too, and a browser has no Buffer. */
+const toEscape = (prefix: string, digits: number, code: number): string =>
+  prefix + code.toString(16).padStart(digits, '0');
+const escapeAsHex = (bytes: string): string =>
+  bytes.replaceAll(/./gs, (byte) => toEscape('\\x', 2, byte.charCodeAt(0)));
 
 const notations = {
-  hex: (text: string): string => escapeAsHex(encodeUtf8(text)),
-  json: (text: string): string => Buffer.from(text, 'utf16le').swap16().toString('hex').replaceAll(/.{4}/g, '\\u$&'),
+  hex: (text: string): string =>
+    Array.from(new TextEncoder().encode(text), (byte) => toEscape('\\x', 2, byte)).join(''),
+  json: (text: string): string => text.replaceAll(/./gs, (unit) => toEscape('\\u', 4, unit.charCodeAt(0))),
 } as const;
 
 /** Writes each unprintable character as `\xNN` for each of its bytes, or as `\uNNNN`. A second call changes nothing. */

@@ -1,6 +1,7 @@
 /** What the record notes of etcd's users, and which differences the operator has to accept. Pure. */
 
 import type { Problem } from '../reports/problems.ts';
+import { quote, quoteText } from '../reports/usersText.ts';
 import { commonNames } from '../security/certificates.ts';
 import { createEntryLookup, isRoleOfAgents, listUsers, selectUndeclared, subtractEntries } from './authEntries.ts';
 import type { AuthEntry, AuthState, Difference, NotedUsers } from './authRecord.ts';
@@ -116,25 +117,19 @@ export function listDifferences(noted: NotedUsers | undefined): readonly Differe
 
 /** Returns a difference in words, for a message. */
 export function describeDifference({ kind, user, role, permission }: Difference): string {
-  if (kind === 'password') return `the password of the user ${quoteName(user)} is unverified`;
+  const [ofUser, ofRole] = [`the user ${quoteText(user ?? '')}`, `the role ${quoteText(role ?? '')}`];
+  if (kind === 'password') return `the password of ${ofUser} is unverified`;
   const has = { added: 'has', removed: 'has lost', suspended: 'would get back' }[kind];
-  if (permission !== undefined) return `the role ${quoteName(role)} ${has} ${describePermission(permission)}`;
-  if (user !== undefined && role !== undefined) return `the user ${quoteName(user)} ${has} the role ${quoteName(role)}`;
-  const what = user === undefined ? `role ${quoteName(role)}` : `user ${quoteName(user)}`;
-  return `the ${what} ${kind === 'added' ? 'was not made by the agents' : 'is gone'}`;
+  if (permission !== undefined) return `${ofRole} ${has} ${describePermission(permission)}`;
+  if (user !== undefined && role !== undefined) return `${ofUser} ${has} ${ofRole}`;
+  return `${user === undefined ? ofRole : ofUser} ${kind === 'added' ? 'was not made by the agents' : 'is gone'}`;
 }
 
 function describePermission({ permType, key, range_end: end }: KeyPermission): string {
-  const [from, to] = [key, end].map((text) => quoteName(Buffer.from(text, 'base64').toString()));
+  const [from, to] = [key, end].map((text) => quote(atob(text)));
   // etcd's notation for a range without an end is one zero byte.
   const range = end === 'AA==' ? `all keys from ${from}` : `the keys from ${from} up to ${to}`;
   return `${permType} on ${end === '' ? `the key ${from}` : range}`;
-}
-
-/** Any client may have chosen the name, so it must not reach a terminal as it is. */
-export function quoteName(name = ''): string {
-  if (/^[\w./:-]+$/.test(name)) return name;
-  return JSON.stringify(name).replace(/[^ -~]/g, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }
 
 const mostListed = 10;

@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { afterEach, expect, jest, test } from '@jest/globals';
 import { summarizeNames } from '#model/reports/shortTexts.ts';
+import { jsonFormat } from '../../../infra/cli/archive/history/formats.ts';
 import { parseCommandLine } from '../../../infra/cli/commands.ts';
 import { describePut } from '../../../infra/cli/restore/text.ts';
 import { restoreOutcome, restorePlan } from '../../../infra/cli/restore/view.ts';
@@ -10,6 +11,7 @@ import { jsonText, print, say } from '../../../infra/cli/shared/invocation.ts';
 import { screenOn } from '../../../infra/cli/shared/screen.ts';
 import { shellWords } from '../../../infra/cli/shared/text.ts';
 import { formatValue } from '../../../tasks/input/readers.ts';
+import { partly } from '../../partly.ts';
 
 afterEach(() => void jest.restoreAllMocks());
 
@@ -74,4 +76,22 @@ test.each(['history', 'top', 'restore'])('%s leads from a prefix that is not UTF
   const script = `"$0" -p 'process.argv[1]' $'/zk/\\xff'`;
   const typed = execFileSync('bash', ['-c', script, process.execPath], { encoding: 'utf8' }).trimEnd();
   expect(await capture(() => parseCommandLine([command, '--prefix', typed]))).toContain('--hex 2f7a6b2fff');
+});
+
+test('the page escapes a value and a command, although a browser has no Buffer', () => {
+  const expected = [formatValue(odd), shellWords([odd])];
+  jest.spyOn(Buffer, 'from').mockImplementation(() => {
+    throw new ReferenceError('Buffer is not defined');
+  });
+  const escaped = [formatValue(odd), shellWords([odd])];
+  jest.restoreAllMocks();
+  expect(escaped).toEqual(expected);
+});
+
+test('the history of a deletion in JSON has a long range once, and not with each key', () => {
+  const write = { kind: 'delete', key: 'a', end: `b${'\xff'.repeat(150_000)}` } as const;
+  const period = { fromMs: 0, toMs: 1 };
+  const format = jsonFormat(period, false);
+  const changes = ['a1', 'a2'].map((key) => format.change(partly({ key, client: '', write }), period, null));
+  expect(changes.map((text) => text.includes('"range"'))).toEqual([true, false]);
 });

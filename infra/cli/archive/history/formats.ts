@@ -39,13 +39,24 @@ const findWiderRange = ({ write }: Change) => (write === null || isOneKey(write)
 const isOpenEnded = ({ end }: Range) => end === prefixRange('').end;
 const countValueBytes = ({ write, bytes, key }: Change) => (write?.kind === 'put' ? bytes - key.length : undefined);
 
+/** Of the many keys of one deletion, only the first has a longer range in JSON. */
+const mostRepeatedRangeBytes = 4_096;
+
 export function jsonFormat(period: Period, withValues: boolean): Format {
   let count = 0;
+  const shownRanges = new WeakSet<Range>();
+  function selectRange(change: Change): Range | null {
+    const range = findWiderRange(change);
+    if (range === null || range.key.length + range.end.length <= mostRepeatedRangeBytes) return range;
+    if (shownRanges.has(range)) return null;
+    shownRanges.add(range);
+    return range;
+  }
   return {
     begin: () => `${JSON.stringify(periodJson(period)).slice(0, -1)},"changes":[`,
     change(change, when, undo) {
       const { kind, outcome, key, client, revision, lease, isV2 } = change;
-      const range = findWiderRange(change);
+      const range = selectRange(change);
       const value = withValues ? readValue(change) : undefined;
       const fields = {
         after: isoText(when.fromMs),
@@ -71,8 +82,12 @@ export function jsonFormat(period: Period, withValues: boolean): Format {
   };
 }
 
-/** Long ends are shortened, because each key of a deletion repeats them. */
-export function rangeText(range: Range): string {
+const rangeTexts = new WeakMap<Range, string>();
+
+/** Each key of a deletion repeats this text, so it is made once, and long ends are shortened. */
+export const rangeText = (range: Range): string => rangeTexts.getOrInsertComputed(range, describeRange);
+
+function describeRange(range: Range): string {
   const first = quote(shortenBytes(range.key));
   if (prefixRange(range.key).end === range.end) return `prefix ${first}`;
   return `all keys from ${first}${isOpenEnded(range) ? '' : ` to before ${quote(shortenBytes(range.end))}`}`;

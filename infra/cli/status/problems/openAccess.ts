@@ -1,9 +1,9 @@
 /** Finds access that was taken back, and that a client can still use. Pure. */
 import type { Problem } from '#model/reports/problems.ts';
 import { summarizeNames } from '#model/reports/shortTexts.ts';
+import { quoteText } from '#model/reports/usersText.ts';
 import { whyRevocationIsIgnored } from '#model/security/revocations.ts';
 import { nothingTakenBack, type TakenBack } from '#model/security/takenBack.ts';
-import { quoteName } from '#model/users/differences.ts';
 import type { Description } from '../../../../agent/protocol.ts';
 import type { StatusFacts } from '../facts.ts';
 
@@ -87,7 +87,7 @@ function describeUnapplied({ access, takenBack }: Facts, agents: readonly Descri
 function describeWaiting({ at, takenBack }: Facts, agents: readonly Description[]): readonly string[] {
   if (takenBack?.waiting === undefined || agents.length === 0) return [];
   const { users, untilMs } = takenBack.waiting;
-  const among = users.length === 0 ? '' : `, among them those of ${users.map(quoteName).join(', ')}`;
+  const among = users.length === 0 ? '' : `, among them those of ${users.map(quoteText).join(', ')}`;
   const open = `open watches can still have rights that were withdrawn by hand${among}`;
   if (untilMs <= Date.parse(at)) return [open];
   return [`${open}. After a series of withdrawals, the next restarts wait until ${new Date(untilMs).toISOString()}`];
