@@ -99,7 +99,7 @@ function describeLeases(outlook: Outlook, nowMs: number): string {
     counts === null ? unknown : ` Leases revoked: ${formatCount(counts.revoked)}, kept: ${formatCount(counts.kept)}.`;
   if (revokesLeases === 'all') return `Revoke all leases, and delete their keys.${counted}`;
   if (revokesLeases !== undefined)
-    return `Revoke the leases with a TTL below ${formatCount(calculateShortestKeptTtl(revokesLeases, nowMs))} s and delete their keys, so that no earlier owner gets a lock back. "leases": "keep" or "revoke" overrides that.${counted}`;
+    return `Revoke the leases with a TTL below ${formatCount(calculateShortestKeptTtl(revokesLeases, nowMs))} s and delete their keys, so that their locks are free. A lock with a longer lease returns to its earlier owner. "leases": "keep" or "revoke" overrides that.${counted}`;
   const instead = mayRevoke ? ' If the archive is restored instead, those with a short TTL are revoked.' : '';
   return `Keep all leases with their keys. Each gets its whole TTL again, and a lock has its owner of the restored state.${instead}${counted}`;
 }
