@@ -54,7 +54,7 @@ export async function putKeys(
     const { written } = progress.result();
     const extent = written === 0 ? 'no key was' : `${written} of ${planned.result().written} keys were`;
     const advice = canRepetitionSucceed(error)
-      ? '. The same request can be repeated, and skips the keys that are right'
+      ? '. The request can be repeated with the same absolute times, and skips the keys that are right'
       : '';
     throw new Fault('CommandFailed', `${extent} written: ${message}${advice}`);
   };
@@ -83,7 +83,7 @@ export async function putKeys(
     if (writing.unfit === null) return;
     const { key, shortage } = writing.unfit;
     throw new LastingFailure(
-      `the key ${quote(shortenBytes(atob(key.key)))} does not fit, nor does any other of that size or more: ${shortage}. The same request then writes the rest`,
+      `the key ${quote(shortenBytes(atob(key.key)))} does not fit, nor does any other of that size or more: ${shortage}. With the same absolute times, the request then writes the rest`,
     );
   }
 

@@ -122,7 +122,9 @@ export async function openKeyWriter(object: string, parts: WriterParts): Promise
   /** For a value that leaves no room for the progress key in a request. So it has only one try. */
   async function writeAlone(one: Compared, isRepeated: boolean): Promise<Compared> {
     const outcomes = { created: one.outcome, exists: 'kept', leaseEnded: 'skipped' } as const;
-    const writing = isConditional(one, isRepeated)
+    // Such a value leaves no room for a comparison either, so a read shows whether a repetition may overwrite.
+    const isAsCompared = isRepeated && (await readKey(place, one.restored.key))?.mod_revision === one.modified;
+    const writing = isConditional(one, isRepeated && !isAsCompared)
       ? createKey(place, one.restored).then((answer) => outcomes[answer])
       : putKey(place, one.restored).then(() => one.outcome);
     const outcome = await writing.catch(ifTooLarge('tooLarge'));

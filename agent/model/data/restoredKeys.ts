@@ -3,7 +3,7 @@
 export interface PutOptions {
   /** Leaves keys that exist as they are. */
   readonly onlyMissing?: boolean;
-  /** Also restores keys that had a lease. */
+  /** Also restores keys that had a lease, and overwrites keys that have one now. */
   readonly withLeases?: boolean;
   /** Only compares. */
   readonly dryRun?: boolean;
@@ -16,7 +16,7 @@ export type KeyOutcome =
   | 'overwritten'
   /** The cluster has the restored value. */
   | 'unchanged'
-  /** The cluster has another value, which stays. */
+  /** The cluster has another value or a lease, which stays. */
   | 'kept'
   /** It had a lease, and `withLeases` is not set or the lease has ended. */
   | 'skipped'
@@ -48,6 +48,8 @@ export function keepsCurrent(restored: Content, { onlyMissing = false }: PutOpti
 /** Returns what happens to a key that the cluster has. */
 export function decideKeyOutcome(current: Content, restored: Content, options: PutOptions): KeyOutcome {
   if ((current.value ?? '') === (restored.value ?? '') && current.lease === restored.lease) return 'unchanged';
+  // The write would detach the lease, so a lock or a registration would outlive its owner.
+  if (current.lease !== undefined && !options.withLeases) return 'kept';
   return keepsCurrent(restored, options) ? 'kept' : 'overwritten';
 }
 

@@ -19,7 +19,7 @@ export function describeTooLarge(put: PutKeys | undefined): string | null {
   const remedy =
     neededRequestBytes === undefined
       ? 'No maxRequestBytes is enough for them. --out FILE saves their values, for a client to write.'
-      : `To write them, deploy maxRequestBytes of ${neededRequestBytes} or more, and then repeat the request.`;
+      : `To write them, deploy maxRequestBytes of ${neededRequestBytes} or more, and then repeat the request with the same absolute times. A time such as "10m ago" would mean a later state.`;
   return `Keys that are too large for a request to etcd: ${tooLarge}. ${remedy}`;
 }
 
@@ -27,7 +27,7 @@ export function describeTooLarge(put: PutKeys | undefined): string | null {
 export function explainSkippedLeases({ skipped, withLeases }: PutKeys): string | null {
   if (skipped === 0) return null;
   return withLeases
-    ? 'The leases of the skipped keys have ended, so only their owners can write them again.'
+    ? 'The leases of the skipped keys have ended, or etcd is too old to check them, so only their owners can write them again.'
     : '--with-leases would write each skipped key that is missing and whose lease still exists. That includes locks, keys of elections and registrations that their owners have given up, which then block other clients.';
 }
 

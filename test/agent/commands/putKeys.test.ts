@@ -50,6 +50,16 @@ test('the agent writes each key once, and skips keys with a lease', async () => 
   expect(bodies.sort()).toEqual(lines.slice(0, 17).sort());
 });
 
+test.each([
+  [{}, 0],
+  [{ withLeases: true }, 17],
+])('with %j, the agent overwrites %i keys that have got a lease since', async (options, count) => {
+  const kvs = [{ value: btoa('holder'), lease: '7', mod_revision: '9' }];
+  const leased = { 'GRPC /kv/range': (body: string) => (atob(JSON.parse(body).key).startsWith('k') ? { kvs } : {}) };
+  const answers = { ...leased, 'GRPC /kv/lease/timetolive': {} };
+  expect(await written('data/keys', () => ({}), {}, answers, options)).toMatchObject({ written: count });
+});
+
 test('the command fails if the object is missing', async () => {
   await expect(written('data/other', () => ({}))).rejects.toThrow('data/other cannot be read from the bucket');
 });
