@@ -121,7 +121,8 @@ async function readRegion(region: string, queryAgent: QueryAgent): Promise<Regio
   const existing = listExisting(tagged);
   const group = ownGroup ?? (tagged && { region, name, desired: existing.length, instances: existing, suspended: [] });
   const inGroup = group?.instances ?? [];
-  const detached = existing
+  // EC2 can list an instance that was just launched before its group does.
+  const detached = listExisting(tagged?.filter(({ State }) => State?.Name !== 'pending') ?? null)
     .filter(({ instanceId }) => inGroup.every((one) => one.instanceId !== instanceId))
     .map((one) => ({ ...one, lifecycleState: 'Detached' }));
   const inEc2 = tagged && (await addOmitted(region, tagged, inGroup));
