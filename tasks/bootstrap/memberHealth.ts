@@ -21,7 +21,6 @@ import type { DescribeMemberInput } from './tasks.ts';
 export const awaitMemberHealth: Handler<'awaitMemberHealth'> = async (input) => {
   const { member, members, etcdVersion, taskToken } = input;
   const dormant = await readItem('dormant');
-  // Agents that record no alarms reject the field.
   const isRestored = isDormant(dormant) || dormant?.alarms !== undefined;
   const started = startCommand(member.instanceId, {
     command: 'awaitHealthy',

@@ -38,7 +38,7 @@ export interface DeployFunction {
 
 /** Covers the 240 s of denials (tasks/deploy/respond.ts), and then the longest work, which takes 600 s. */
 const functionSeconds = 900;
-/** How long CloudFormation waits for a response. The function of an earlier release can be inactive. */
+/** How long CloudFormation waits for a response. A function that has been idle since the last deployment can be inactive. */
 const responseSeconds = longestActivationMs / 1000 + functionSeconds;
 
 /** @param resources of the home region by their names: the function is created before them */
