@@ -100,9 +100,10 @@ describe('the agent', () => {
   });
 
   test('delivers an outcome after a restart if the last agent could not', async () => {
-    const lost: TaskTokens = { ...tokens, finish: () => new Promise(() => {}) };
+    const ended = Promise.withResolvers<void>();
+    const lost: TaskTokens = { ...tokens, finish: () => new Promise(() => ended.resolve()) };
     await agent(lost).receive(wait({ taskToken: 'one' }));
-    await eventually('ended', async () => observations > 0);
+    await ended.promise;
     const observed = observations;
     await eventually('delivered by the next agent', async () => {
       if (delivered.length === 0) agent().resume();
