@@ -118,7 +118,7 @@ describeInChromium('an operator on the page', (see) => {
     expect(planned).toEqual({ ...started, dryRun: true });
   });
 
-  see('is told the limit of a deeply nested input', async ({ page, faults }) => {
+  see('sees the limit for a deeply nested input', async ({ page, faults }) => {
     await button(page, 'Replace instances…').click();
     await page.getByLabel('(JSON)').fill(`{"reason": ${nestedJson.lists(20_000)}}`);
     await button(page, 'Show the plan').click();
