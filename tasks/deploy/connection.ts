@@ -1,6 +1,7 @@
 /**
  * Connects and disconnects the networks of two regions: makes the calls of a plan and repeats until the plan is empty.
  */
+import { attempts, epochClock } from '../../agent/host/poll.ts';
 import { associateZone, disassociateZone, vpcsOfZone } from '../aws/hostedZones.ts';
 import {
   acceptConnection,
@@ -132,8 +133,7 @@ interface Progress {
  */
 async function carryOut(pair: Pair, plan: (facts: PeeringFacts) => PeeringPlan): Promise<PeeringFacts> {
   const progress: Progress = { pair, requested: new Set(), obstacle: 'no call was made' };
-  const deadline = Date.now() + deadlineMs;
-  while (Date.now() < deadline) {
+  for await (const _ of attempts({ everyMs: pauseMs, withinMs: deadlineMs, clock: epochClock, isStrict: true })) {
     const facts = await readPeeringFacts(progress.pair);
     const failed = facts.connections.find(
       ({ id, status }) => progress.requested.has(id) && !liveStatuses.includes(status),
@@ -144,7 +144,6 @@ async function carryOut(pair: Pair, plan: (facts: PeeringFacts) => PeeringPlan):
     if (planned.calls.length === 0 && planned.waitsFor === null) return facts;
     progress.obstacle = planned.waitsFor ?? progress.obstacle;
     for (const call of planned.calls) await attempt(call, facts, progress);
-    await new Promise((resolve) => setTimeout(resolve, pauseMs));
   }
   throw refused(`the networks of the regions are not ready after ${deadlineMs / 1000} s: ${progress.obstacle}`);
 }

@@ -2,7 +2,7 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, jest, test } from '@jest/globals';
 import type { Pair } from '../../../tasks/deploy/connection.ts';
 import * as tasks from '../../../tasks/deploy/connection.ts';
-import { fakeOnly, skipTimers } from '../../fakes/time.ts';
+import { fakeOnly, pass, skipPauses } from '../../fakes/time.ts';
 import { openTasksAws, type TasksAws } from '../localTasks.ts';
 
 let aws: TasksAws;
@@ -13,7 +13,7 @@ beforeAll(async () => {
 afterAll(() => aws.close());
 beforeEach(() => {
   fakeOnly(['Date']);
-  skipTimers(2_000);
+  skipPauses(pass);
 });
 afterEach(() => void jest.useRealTimers());
 
