@@ -1,6 +1,6 @@
 /** The process of `selftest --local`: an empty local AWS, which is deleted when its parent disconnects. */
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { preventExitDeadlock } from '../../../agent/host/exitDeadlock.ts';
@@ -15,9 +15,9 @@ const progress = progressPrinter(process.stderr);
 for (const release of Object.values(upgrade))
   await releaseArchive(release, { onProgress: progress.show }).finally(() => progress.end());
 
-const folder = mkdtempSync(join(tmpdir(), 'etcd-selftest-aws-'));
-try {
-  const localAws = await openLocalAws({ folder });
+{
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'etcd-selftest-aws-'));
+  const localAws = await openLocalAws({ folder: folder.path });
   bootstrapCdk(localAws);
   // The selftest waits for it after a rotation.
   localAws.services.autoscaling.rebalanceAfter(0);
@@ -27,8 +27,6 @@ try {
     await Promise.race([once(process, 'disconnect'), once(process, 'SIGTERM')]);
   }
   await localAws.close();
-} finally {
-  rmSync(folder, { recursive: true, force: true });
 }
 preventExitDeadlock();
 process.exit();

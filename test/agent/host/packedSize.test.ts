@@ -1,21 +1,17 @@
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from '@jest/globals';
 import { readDatabaseBytes } from '../../../agent/host/packedSize.ts';
+import { newFolder } from '../../folders.ts';
 
 function packFile(name: string, bytes: number): Buffer {
-  const folder = mkdtempSync(join(tmpdir(), 'packed-'));
-  try {
-    mkdirSync(dirname(join(folder, name)), { recursive: true });
-    writeFileSync(join(folder, name), Buffer.alloc(bytes, 'x'));
-    return execFileSync('tar', ['-czf', '-', '-C', folder, name]);
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
+  const folder = newFolder();
+  mkdirSync(dirname(join(folder, name)), { recursive: true });
+  writeFileSync(join(folder, name), Buffer.alloc(bytes, 'x'));
+  return execFileSync('tar', ['-czf', '-', '-C', folder, name]);
 }
 
 // The rest of a small archive arrives after the reader has stopped. An unhandled error would end the function.

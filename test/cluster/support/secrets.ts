@@ -1,7 +1,7 @@
 /** Searches files for secrets in every encoding in which a program might print them. */
 import { execFile } from 'node:child_process';
 import { createPrivateKey } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -34,22 +34,18 @@ export interface Content {
 
 /** Returns `SECRET in NAME` for each secret found. */
 export async function foundIn(contents: Iterable<Content>, secrets: readonly Secret[]): Promise<readonly string[]> {
-  const work = mkdtempSync(join(tmpdir(), 'secrets-'));
-  try {
-    const texts = new Map(secrets.flatMap((secret) => textsOf(secret).map((text) => [text, secret.what] as const)));
-    writeFileSync(join(work, 'patterns'), [...texts.keys()].join('\n'));
-    const found = new Set<string>();
-    const names: string[] = [];
-    for (const { name, bytes } of contents)
-      for (const form of formsOf(bytes)) {
-        for (const secret of secrets) if (form.includes(secret.bytes)) found.add(`${secret.what} in ${name}`);
-        writeFileSync(join(work, String(names.push(name) - 1)), form);
-      }
-    for (const [file, text] of await grep(work)) found.add(`${texts.get(text)} in ${names[Number(file)]}`);
-    return [...found].sort();
-  } finally {
-    rmSync(work, { recursive: true, force: true });
-  }
+  using work = mkdtempDisposableSync(join(tmpdir(), 'secrets-'));
+  const texts = new Map(secrets.flatMap((secret) => textsOf(secret).map((text) => [text, secret.what] as const)));
+  writeFileSync(join(work.path, 'patterns'), [...texts.keys()].join('\n'));
+  const found = new Set<string>();
+  const names: string[] = [];
+  for (const { name, bytes } of contents)
+    for (const form of formsOf(bytes)) {
+      for (const secret of secrets) if (form.includes(secret.bytes)) found.add(`${secret.what} in ${name}`);
+      writeFileSync(join(work.path, String(names.push(name) - 1)), form);
+    }
+  for (const [file, text] of await grep(work.path)) found.add(`${texts.get(text)} in ${names[Number(file)]}`);
+  return [...found].sort();
 }
 
 /** Returns the unpacked content, and for a text also a copy without line breaks. */
