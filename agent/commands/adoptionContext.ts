@@ -27,7 +27,7 @@ type Deadline = { readonly timeoutMs: number };
 /** Returns the record, as long as the operation holds the lock. Throws Fault `StaleToken`. */
 export function requireAdoption(context: AdoptionContext): Promise<AdoptionRecord> {
   return retry('the cluster record was not read', { timeoutMs: 60_000 }, context, async () => {
-    return (await context.record.readAdoption()) ?? 'it contains no adoption';
+    return (await context.record.read('adoption')) ?? 'it contains no adoption';
   });
 }
 

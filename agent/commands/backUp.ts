@@ -68,7 +68,7 @@ async function makeOrShareBackup(
   let known: BackupRecord | null = null;
   for (;;) {
     // Undefined: unknown. The next round reads it again.
-    const recorded = await record.readBackup().catch((error) => (hasRequested ? undefined : Promise.reject(error)));
+    const recorded = await record.read('backup').catch((error) => (hasRequested ? undefined : Promise.reject(error)));
     if (recorded !== undefined) known = recorded;
     const { last, running, busyUntilMs = 0 } = known ?? {};
     if (last && isNewEnough(last)) return last;

@@ -44,17 +44,9 @@ export interface CommandContext
   readonly record: Pick<
     ClusterRecord,
     | 'audit'
-    | 'readAgreements'
-    | 'readArchive'
-    | 'readBackup'
-    | 'readBootstrap'
-    | 'readComparison'
-    | 'readData'
-    | 'readDormant'
+    | 'read'
     | 'readHash'
-    | 'readLock'
     | 'readPresence'
-    | 'readSettings'
     | 'replaceAgreements'
     | 'replaceBackup'
     | 'replaceComparison'
@@ -99,7 +91,7 @@ export const abandonedReason = 'no execution waits for this step';
  * @throws Fault `StaleToken`; Error if the record cannot be read
  */
 export async function requireLock({ record, isSuperseded, fencingToken, identity }: CommandContext): Promise<void> {
-  const lock = await record.readLock();
+  const lock = await record.read('lock');
   if (!isSuperseded() && holdsLock(lock, fencingToken)) return;
   throw new Fault(
     'StaleToken',

@@ -14,7 +14,7 @@ export async function findLostQuorum(
 ): Promise<Fault | null> {
   const { instanceId, answersReads, problems } = await describe();
   if (answersReads) return null;
-  const lock = await record.readLock();
+  const lock = await record.read('lock');
   if (!lock?.allowsRepairs || !holdsLock(lock, fencingToken)) return null;
   const permanent = problems.find(({ heading }) => heading === 'quorum-permanently-lost');
   if (permanent !== undefined) return new Fault('MemberNotHealthy', permanent.text);

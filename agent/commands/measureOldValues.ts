@@ -22,7 +22,7 @@ export async function measureOldValues(
   context: AdoptionContext,
 ): Promise<MeasuredValues> {
   const { record, clock } = context;
-  const { adopt } = (await record.readSettings()) ?? {};
+  const { adopt } = (await record.read('settings')) ?? {};
   if (adopt === undefined) throw new Fault('PreflightFailed', 'the cluster record does not have the setting adopt');
   const { address } = await findFirstAnswering(adopt.endpoints.map(parseEndpointAddress), connectTimeoutMs);
   const { version, credentials } = await connectToOldMember(address, context);

@@ -25,7 +25,7 @@ export async function storeMemberData(
   if (done !== null) return done;
   if (!context.disk.hasMember()) return null;
   const { layout, disk, record, supervisor, fencingToken: token } = context;
-  const { token: dormantToken = 0 } = (await record.readDormant()) ?? {};
+  const { token: dormantToken = 0 } = (await record.read('dormant')) ?? {};
   const { recovery } = markersOnRoot(layout.state);
   const member = disk.member();
   const etcdVersion = supervisor.version ?? member?.version ?? null;
@@ -34,7 +34,7 @@ export async function storeMemberData(
     const backup = await backUpStopped({ operation: 'recover-cluster', timeoutMs }, context);
     // A recovery does not depend on this number.
     const survey = await record
-      .readArchive()
+      .read('archive')
       .then((archive) => surveyLog(layout.dataDir, archive, healthKeys))
       .catch(fallBackTo(null));
     const data = { ...backup, etcdVersion, v2Api: member?.v2Api === true, log, ...describeWrites(log, survey) };

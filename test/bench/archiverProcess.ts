@@ -28,10 +28,10 @@ const context = contextWith({
   identity: { cluster: 'bench', instanceId: 'i-1' },
   layout: { dataDir },
   record: {
-    readBootstrap: async () => partly<BootstrapRecord>({ clusterToken: 'bench', createdAt: '2026-01-01T00:00:00Z' }),
-    readArchive: async () => table.archive,
-    readBackup: async () => null,
-    readSettings: async () => null,
+    bootstrap: async () => partly<BootstrapRecord>({ clusterToken: 'bench', createdAt: '2026-01-01T00:00:00Z' }),
+    archive: async () => table.archive,
+    backup: async () => null,
+    settings: async () => null,
     ...archiveWrites(table),
   },
   async upload(_key, content) {

@@ -106,8 +106,7 @@ export function createRecord(aws: Aws, { cluster, table, instanceId }: Identity)
   };
 
   return {
-    readAdoption: () => get('adoption'),
-    readBootstrap: () => get('bootstrap'),
+    read: get,
     /** Returns false if the cluster has been created, or has another bootstrap record, since `before` was read. */
     markCreatedEarly: (before: BootstrapRecord): Promise<boolean> =>
       put(
@@ -120,32 +119,20 @@ export function createRecord(aws: Aws, { cluster, table, instanceId }: Identity)
         },
       ),
     readStarted: (member: string) => get(`started#${member}`),
-    readSettings: () => get('settings'),
     /** Returns all clients that ever got a certificate. */
     readCertifiedClients: () => queryCertifiedClients(queryClientItems, aws.nowMs()),
     /** Returns the revocations after the one with this number. */
     readRevocations: (after: number) => queryRevocations(queryClientItems, after),
     readAuth: createAuthReader(get),
     replaceAuth: (before: AuthRecord | null, after: AuthState) => replaceAuth(authTable, before, after),
-    readAccess: () => get('access'),
     replaceAccess: (before: AccessRecord | null, after: AccessState) => replace('access', before, after),
-    readGivenUp: () => get('given-up'),
-    readUpgrade: () => get('upgrade'),
-    readLock: () => get('lock'),
-    readTurn: () => get('membership'),
-    readTransport: () => get('transport'),
-    readTiming: () => get('timing'),
-    readFlags: () => get('flags'),
     replaceFlags: (before: FlagsRecord | null, after: FlagState) => replace('flags', before, after),
-    readRevisions: () => get('revisions'),
     async writeRevisions(revisions: Fields<RevisionsRecord>): Promise<void> {
       await put('revisions', revisions);
     },
-    readNames: () => get('names'),
     async writeNames(names: Fields<NamesRecord>): Promise<void> {
       await put('names', names);
     },
-    readDuties: () => get('duties'),
     async noteDuties(): Promise<void> {
       await put('duties', { member: instanceId, at: timestamp() });
     },
@@ -168,9 +155,7 @@ export function createRecord(aws: Aws, { cluster, table, instanceId }: Identity)
     replacePause(item: PauseItemName, before: PauseRecord | null, after: PauseRecord): Promise<boolean> {
       return put(item, after, isUnchanged(before, 'until', 'minutes', 'reason'));
     },
-    readMoves: () => get('moves'),
     replaceMoves: (before: MovesRecord | null, after: Content<MovesRecord>) => replace('moves', before, after),
-    readLeadership: () => get('leadership'),
     /**
      * Records that this member takes the leadership from another one, which is relieved.
      * @returns false if another takeover was claimed since `before` was read
@@ -211,10 +196,6 @@ export function createRecord(aws: Aws, { cluster, table, instanceId }: Identity)
       const note = await get(`leaving#${member}`);
       return note !== null && aws.nowMs() - Date.parse(note.at) < notedMs;
     },
-    readRotation: () => get('rotation'),
-    readDormant: () => get('dormant'),
-    readRecovering: () => get('recovering'),
-    readArchive: () => get('archive'),
     /** Notes the end of the archive. Returns false if the record has a later end, or another archive. */
     advanceArchive(archive: Fields<ArchiveRecord>): Promise<boolean> {
       return put('archive', archive, {
@@ -230,8 +211,6 @@ export function createRecord(aws: Aws, { cluster, table, instanceId }: Identity)
       const values = { ':id': before.id, ':index': before.last.index };
       return put('archive', archive, { text: '#id = :id AND #last.#index = :index', names: archiveNames, values });
     },
-    readBackup: () => get('backup'),
-    readBackupRequest: () => get('backup-request'),
     /** Makes a backup due until one has begun at this time, in epoch milliseconds. A later request stays. */
     async requestBackup(atMs: number): Promise<void> {
       const at = new Date(atMs).toISOString();
@@ -242,18 +221,12 @@ export function createRecord(aws: Aws, { cluster, table, instanceId }: Identity)
         { text, names: { '#at': 'at' }, values: { ':at': at }, holdsAfterwards: true },
       );
     },
-    readRestoreTest: () => get('restore-test'),
-    readAgentRelease: () => get('agentRelease'),
-    readData: () => get('data'),
     async writeData(data: RecordedData): Promise<void> {
       await put('data', data);
     },
-    readAgreements: () => get('agreements'),
     replaceAgreements: (before: AgreementsRecord | null, after: Agreements) => replace('agreements', before, after),
-    readComparison: () => get('comparison'),
     replaceComparison: (before: ComparisonRecord | null, after: Content<ComparisonRecord>) =>
       replace('comparison', before, after),
-    readHashRequest: () => get('hash-request'),
     async writeHashRequest(request: Fields<HashRequest>): Promise<void> {
       await put('hash-request', request);
     },
@@ -261,7 +234,6 @@ export function createRecord(aws: Aws, { cluster, table, instanceId }: Identity)
     async writeHash(answer: Fields<HashAnswer>): Promise<void> {
       await put(`hash#${instanceId}`, answer);
     },
-    readDataReplacement: () => get('data-replacement'),
     /**
      * Records that this member is being replaced because of its data.
      * @returns false if another one was replaced less than a day ago

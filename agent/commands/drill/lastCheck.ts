@@ -63,7 +63,7 @@ export function listMembersBesides(excluded: string, { members, peers }: Cluster
 
 /** Returns whether the command's drill holds the lock and renews its lease. */
 export function readWhetherDrillRuns({ record, fencingToken, clock }: CommandContext): Promise<boolean | 'unknown'> {
-  return record.readLock().then(
+  return record.read('lock').then(
     (lock) => lock?.isDrill === true && holdsLock(lock, fencingToken) && !isLapsedDrill(lock, clock.awsMs()),
     () => 'unknown',
   );

@@ -99,7 +99,7 @@ async function beginSampling(
   }
 
   async function readArchive(): Promise<void> {
-    const [archive, backup] = await Promise.all([record.readArchive(), record.readBackup()]);
+    const [archive, backup] = await Promise.all([record.read('archive'), record.read('backup')]);
     const lastIndex = archive === null ? 0 : getRecordedCoverage(archive, backup?.last).index;
     for (const { index, atMs } of unarchived) if (index <= lastIndex) archived.push({ fromMs: atMs, untilMs: nowMs() });
     unarchived = unarchived.filter(({ index }) => index > lastIndex);

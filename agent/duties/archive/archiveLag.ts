@@ -81,7 +81,7 @@ export function createArchiveLag(
     if (isReadingRecord) return;
     isReadingRecord = true;
     try {
-      const [archive, backup] = await Promise.all([record.readArchive(), record.readBackup()]);
+      const [archive, backup] = await Promise.all([record.read('archive'), record.read('backup')]);
       backedUpArchive = backup?.last?.archive;
       if (archive?.clusterId !== clusterId) return;
       const recorded = getRecordedCoverage(archive, backup?.last);

@@ -46,7 +46,7 @@ export function createArchiving(context: AgentContext, getAgreedData: () => Agre
     },
     readMember: createProgressOfMember(identity.address),
     async archivedIndex(clusterId) {
-      const archived = await record.readArchive();
+      const archived = await record.read('archive');
       return archived?.clusterId === clusterId ? archived.last.index : null;
     },
   });

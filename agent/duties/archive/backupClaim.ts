@@ -54,7 +54,7 @@ export function createBackupClaim(access: ClaimAccess, isPaced = false): BackupC
   let progressAtMs = clock.monotonicMs();
   let whyGivingWay: string | null = null;
 
-  const readFacts = async () => ({ record: await record.readBackup(), own, nowMs: clock.preciseMs() });
+  const readFacts = async () => ({ record: await record.read('backup'), own, nowMs: clock.preciseMs() });
 
   function take(recorded: BackupRecord | null): Promise<boolean> {
     const last = recorded?.last && { last: recorded.last };

@@ -60,18 +60,18 @@ export function createBackups(parts: AgentBasics & { readonly observe: () => Pro
 
   /** Returns whether this member's data is known to differ from the majority. Such data never becomes a backup. */
   async function differsFromMajority(): Promise<boolean> {
-    const [data, { member }] = await Promise.all([record.readData(), observe()]);
+    const [data, { member }] = await Promise.all([record.read('data'), observe()]);
     return data?.findings.some(({ memberId }) => memberId === member?.id) === true;
   }
 
   /** After a split no member is known to be right, and the last backup may be. */
   async function isInDoubt(): Promise<boolean> {
-    return (await record.readData())?.split !== undefined || (await readOwnDoubt(parts)) !== null;
+    return (await record.read('data'))?.split !== undefined || (await readOwnDoubt(parts)) !== null;
   }
 
   /** Only the leader reports on backups and restore tests. */
   async function reportOnBackups(leads: boolean, facts: BackupNeed): Promise<void> {
-    const test = leads ? await record.readRestoreTest() : null;
+    const test = leads ? await record.read('restore-test') : null;
     restoreTestedAt = test?.state ?? null;
     const testedAtMs = restoreTestedAt === null ? null : Date.parse(restoreTestedAt);
     reports.set(
@@ -88,11 +88,11 @@ export function createBackups(parts: AgentBasics & { readonly observe: () => Pro
 
   async function readNeed({ member, status: { clusterVersion } }: Observation): Promise<BackupNeed> {
     const [recorded, request, archived, bootstrap, settings] = await Promise.all([
-      record.readBackup(),
-      record.readBackupRequest(),
-      record.readArchive(),
-      record.readBootstrap(),
-      record.readSettings(),
+      record.read('backup'),
+      record.read('backup-request'),
+      record.read('archive'),
+      record.read('bootstrap'),
+      record.read('settings'),
     ]);
     return {
       record: recorded,
@@ -214,7 +214,7 @@ export function createBackups(parts: AgentBasics & { readonly observe: () => Pro
   /** @returns whether this member may leave */
   async function takeLastBackupStep(sinceMs: number): Promise<boolean> {
     await recordBackup?.();
-    const [recorded, { member: own, status }] = await Promise.all([record.readBackup(), observe()]);
+    const [recorded, { member: own, status }] = await Promise.all([record.read('backup'), observe()]);
     // A member in doubt leaves the backup to the others first, as one without a quorum does.
     const isCurrent = answersReads(status) && !(await isInDoubt());
     const member = {

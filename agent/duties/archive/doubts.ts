@@ -21,8 +21,7 @@ import {
 } from './makeBackup.ts';
 
 export interface DoubtAccess extends BackupAccess, Pick<AgentBasics, 'upload'> {
-  readonly record: BackupAccess['record'] &
-    Pick<ClusterRecord, 'readAgreements' | 'replaceAgreements' | 'readBackup' | 'requestBackup'>;
+  readonly record: BackupAccess['record'] & Pick<ClusterRecord, 'read' | 'replaceAgreements' | 'requestBackup'>;
 }
 
 const uploadTimeoutMs = 5_000;
@@ -46,7 +45,7 @@ export async function noteComparison<Comparison extends { readonly result: DataV
   if (verdict.verdict === 'unknown') return comparison;
 
   async function note(): Promise<void> {
-    const lastBackup = (await record.readBackup())?.last;
+    const lastBackup = (await record.read('backup'))?.last;
     const facts = { verdict, members, beganMs, endedMs: clock.preciseMs(), lastBackup };
     await changeAgreements(record, (before) => updateAgreements(before, facts));
   }
@@ -65,7 +64,7 @@ export async function noteComparison<Comparison extends { readonly result: DataV
 /** Stores the marks of the noted doubts. Every agent calls it regularly. */
 export async function markDoubts(access: DoubtAccess): Promise<void> {
   const { record } = access;
-  for (const doubt of (await record.readAgreements())?.unmarked ?? []) {
+  for (const doubt of (await record.read('agreements'))?.unmarked ?? []) {
     // Another agent may reach the bucket, although this one does not.
     await record.requestBackup(doubt.untilMs);
     await markUntilNow(access, doubt);
@@ -78,7 +77,7 @@ export async function markDoubts(access: DoubtAccess): Promise<void> {
 
 /** Returns since when this member's backups are doubtful, in epoch milliseconds; null if they are not. */
 export async function readOwnDoubt({ record, observe }: DoubtAccess): Promise<number | null> {
-  const { agreedAtMs, doubtedAtMs } = (await record.readAgreements()) ?? noAgreements;
+  const { agreedAtMs, doubtedAtMs } = (await record.read('agreements')) ?? noAgreements;
   if (Object.keys(doubtedAtMs).length === 0) return null;
   const id = (await observe()).member?.id ?? null;
   // Without its id, this member can be the doubted one.
@@ -117,7 +116,7 @@ async function changeAgreements(
   change: (before: Agreements) => Agreements,
 ): Promise<void> {
   for (let attempt = 0; attempt < writeAttempts; attempt++) {
-    const recorded = await record.readAgreements();
+    const recorded = await record.read('agreements');
     const { agreedAtMs, doubtedAtMs, unmarked } = recorded ?? noAgreements;
     const before = { agreedAtMs, doubtedAtMs, unmarked };
     const after = change(before);

@@ -21,7 +21,7 @@ export function createFirstWriteWatch(context: Context & Pick<AgentContext, 'not
   let evidence: string | null = null;
   return async () => {
     if (isCreated) return;
-    const bootstrap = await record.readBootstrap();
+    const bootstrap = await record.read('bootstrap');
     isCreated = bootstrap?.createdAt !== undefined;
     const commit = notes.progress()?.commit;
     if (bootstrap === null || isCreated || commit === undefined) return;
@@ -36,7 +36,7 @@ export function createFirstWriteWatch(context: Context & Pick<AgentContext, 'not
  * @throws Error if the record does not answer
  */
 export async function confirmNeverCreated(context: Context): Promise<boolean> {
-  const bootstrap = await context.record.readBootstrap();
+  const bootstrap = await context.record.read('bootstrap');
   if (bootstrap === null || bootstrap.createdAt !== undefined) return false;
   const { dataDir } = context.layout;
   if (getLogFilesOnDisk(dataDir).list().length === 0) return true;
@@ -49,7 +49,7 @@ export async function confirmNeverCreated(context: Context): Promise<boolean> {
 /** Marks a cluster as created whose first members have left their data in the bucket, so that it starts from there. */
 export async function markCreatedIfStored(context: Context, bootstrap: BootstrapRecord | null): Promise<void> {
   if (bootstrap === null || bootstrap.createdAt !== undefined) return;
-  if (hasStoredData(bootstrap, await context.record.readDormant()))
+  if (hasStoredData(bootstrap, await context.record.read('dormant')))
     await markCreated(context, bootstrap, 'its last member has stored its data');
 }
 

@@ -45,7 +45,7 @@ export function createDormancy(parts: Parts, flush: () => Promise<void>): Dorman
     const data = marker.read();
     if (data === null)
       throw new Error(`${marker.path} is damaged; the data itself is complete in ${layout.dataDir}: copy it elsewhere`);
-    const before = await record.readDormant();
+    const before = await record.read('dormant');
     // An earlier write succeeded, but its response was lost.
     if (before?.data.storedAt === data.storedAt && before.data.member === data.member) return;
     if (before !== null && isUnchecked(before, data.member)) return recordComparison(parts, before, data);
@@ -86,10 +86,10 @@ export function createDormancy(parts: Parts, flush: () => Promise<void>): Dorman
     async store(isLast, hasQuorum, notes = {}) {
       if (!marker.exists()) {
         const position = await readRaftPosition(parts);
-        const differs = listDifferingMembers(await record.readData()).includes(identity.instanceId);
+        const differs = listDifferingMembers(await record.read('data')).includes(identity.instanceId);
         // Only a comparison shows that the stored data has the writes of this member, also if its own data is of no use.
-        const isCompared = isUnchecked(await record.readDormant(), identity.instanceId);
-        if (!isCompared && differs && (await record.readBackup())?.last !== undefined) return 'differs';
+        const isCompared = isUnchecked(await record.read('dormant'), identity.instanceId);
+        if (!isCompared && differs && (await record.read('backup'))?.last !== undefined) return 'differs';
         let refusal: 'wanted' | 'behind' | null = null;
         const stored = supervisor.swap('termination', async () => {
           // This member was partitioned before the others were lost.
@@ -158,7 +158,7 @@ async function recordComparison({ record, log }: Parts, before: DormantRecord, o
 
 /** Returns whether the archive has entries that this member lacks, or cannot read. etcd must be stopped. */
 async function isBehindArchive({ layout, record }: Parts): Promise<boolean> {
-  const [archive, backup] = await Promise.all([record.readArchive(), record.readBackup()]);
+  const [archive, backup] = await Promise.all([record.read('archive'), record.read('backup')]);
   const { last } = backup ?? {};
   if (archive === null || last === undefined) return false;
   try {
@@ -180,7 +180,7 @@ async function isBehindArchive({ layout, record }: Parts): Promise<boolean> {
 async function compareWithArchive(parts: Parts): Promise<Pick<StoredData, 'end' | 'loss'>> {
   const { layout, record } = parts;
   try {
-    const archive = await record.readArchive();
+    const archive = await record.read('archive');
     const end = surveyLog(layout.dataDir, archive, healthKeys)?.end;
     if (end === undefined) return {};
     const isOwn = archive !== null && archive.clusterId === readLogState(layout.dataDir, false)?.clusterId;
@@ -231,7 +231,7 @@ async function uploadAndVerifyData(parts: Parts, position: RaftPosition, notes: 
   const member = disk.member();
   const etcdVersion = supervisor.version ?? member?.version;
   if (etcdVersion === undefined) throw new Error('the etcd release that wrote the data is unknown');
-  const [clusterToken, before] = await Promise.all([readClusterToken(parts), record.readDormant()]);
+  const [clusterToken, before] = await Promise.all([readClusterToken(parts), record.read('dormant')]);
   // The object that the record names is not overwritten before the record names the new one.
   const keys = bucketKeys.dormant(clusterToken);
   const unused = before?.data.key === keys[0] ? keys[1] : keys[0];

@@ -64,7 +64,7 @@ export function createHeldLog({ layout, record, supervisor, volume, log }: Agent
 
   async function releaseArchived(): Promise<void> {
     // While the record does not answer, any file can be needed.
-    const archive = await record.readArchive().catch(fallBackTo('unknown'));
+    const archive = await record.read('archive').catch(fallBackTo('unknown'));
     if (archive === 'unknown') return;
     await releaseExcept(archive === null ? [] : selectUnarchivedFiles(list(), archive.last.index));
   }

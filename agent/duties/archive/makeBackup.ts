@@ -26,7 +26,7 @@ import { noteLogDamage } from './damagedLog.ts';
 /** What a backup needs. Both the duties and the commands have it. */
 export interface BackupAccess extends Pick<AgentBasics, 'identity' | 'layout' | 'uploadData' | 'clock' | 'log'> {
   readonly observe: () => Promise<Observation>;
-  readonly record: Pick<ClusterRecord, 'readBootstrap' | 'readArchive' | 'readSettings'>;
+  readonly record: Pick<ClusterRecord, 'read'>;
 }
 
 export interface MadeBackup extends BackupFile {
@@ -74,9 +74,9 @@ export async function makeArchivedBackup(
   const { instanceId: member, address } = identity;
   const startedMs = nowMs();
   const [archived, clusterToken, settings] = await Promise.all([
-    record.readArchive(),
+    record.read('archive'),
     readClusterToken(access),
-    record.readSettings(),
+    record.read('settings'),
   ]);
   // The log of a leader that this cluster did not start is not archived.
   const archive = archived?.id ?? 'without-log';
@@ -133,11 +133,11 @@ async function readPosition(address: string): Promise<MemberPosition> {
 
 /** Returns an upload whose objects S3 locks for the time in the setting `archiveLockDays`. */
 export async function createLockingUpload(
-  record: Pick<ClusterRecord, 'readSettings'>,
+  record: Pick<ClusterRecord, 'read'>,
   upload: Upload,
   nowMs: () => number,
 ): Promise<Upload> {
-  const { archiveLockDays = 0 } = (await record.readSettings()) ?? {};
+  const { archiveLockDays = 0 } = (await record.read('settings')) ?? {};
   if (archiveLockDays === 0) return upload;
   const untilMs = () => nowMs() + archiveLockDays * dayMs;
   return (key, content, metadata, timeoutMs) =>
@@ -213,7 +213,7 @@ export async function readClusterToken({
   identity,
   record,
 }: Pick<BackupAccess, 'identity' | 'record'>): Promise<string> {
-  return (await record.readBootstrap())?.clusterToken ?? identity.cluster;
+  return (await record.read('bootstrap'))?.clusterToken ?? identity.cluster;
 }
 
 /** Uploads a packed data directory, and logs that. */

@@ -76,13 +76,13 @@ export function createArchiveOpening(
   /** Returns since when writes cannot be restored if this archive ends. It may have no backup either. */
   async function describeGap(ending: ArchiveRecord, next: string): Promise<Pick<ArchiveRecord, 'gapSince' | 'gaps'>> {
     requirePauseOver(ending);
-    const { untilMs } = getRecordedCoverage(ending, (await record.readBackup())?.last);
+    const { untilMs } = getRecordedCoverage(ending, (await record.read('backup'))?.last);
     const since = new Date(untilMs).toISOString();
     return { gapSince: since, gaps: addGap(ending, { since, next }, nowMs()) };
   }
 
   return async (progress, missingIndex) => {
-    const [recorded, bootstrap] = await Promise.all([record.readArchive(), record.readBootstrap()]);
+    const [recorded, bootstrap] = await Promise.all([record.read('archive'), record.read('bootstrap')]);
     // Nothing may stay of a cluster that is never created. A client's write creates it (firstWrite.ts).
     if (bootstrap !== null && bootstrap.createdAt === undefined) return null;
     const clusterToken = bootstrap?.clusterToken ?? identity.cluster;

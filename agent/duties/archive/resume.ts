@@ -60,7 +60,7 @@ export function createResumption(context: AgentContext): Resumption {
   }
 
   async function homeWantsMembers(): Promise<boolean> {
-    const settings = await record.readSettings();
+    const settings = await record.read('settings');
     if (settings === null) throw new Error('the cluster record has no settings');
     return getWantedCapacity(await readGroupIfExists(context.instancesIn(identity.homeRegion), settings.groupName)) > 0;
   }
@@ -97,7 +97,7 @@ export function createResumption(context: AgentContext): Resumption {
 
   return {
     async step(first) {
-      const dormant = await record.readDormant();
+      const dormant = await record.read('dormant');
       if (!isDormant(dormant)) return null;
       if (await isReplacedByRecovery(record, dormant)) {
         const machine = isRejectedClone(dormant) ? 'ClusterBootstrap' : 'RecoverCluster';
@@ -149,7 +149,7 @@ async function restoreFirstMember(
   const shortfalls = await restoreData(context, data, target);
   if (spec.tls !== undefined) await secureData(context, data, target, spec.tls);
   await syncTree(folder);
-  const current = await record.readDormant();
+  const current = await record.read('dormant');
   if (current?.token !== token || (await isReplacedByRecovery(record, current)))
     throw new Error('RecoverCluster has chosen other data for the cluster');
   await recordShortfalls(record, current, shortfalls);
@@ -170,7 +170,7 @@ async function recordShortfalls(record: ClusterRecord, dormant: DormantRecord, s
 }
 
 async function isReplacedByRecovery(record: ClusterRecord, dormant: DormantRecord): Promise<boolean> {
-  const [recovering, lock] = await Promise.all([record.readRecovering(), record.readLock()]);
+  const [recovering, lock] = await Promise.all([record.read('recovering'), record.read('lock')]);
   return isReplaced(dormant, recovering, lock);
 }
 
@@ -194,7 +194,7 @@ export async function endResumption(
   readAlarms = readAlarmNames,
 ): Promise<void> {
   if (!disk.isResuming() || !(await serves())) return;
-  const dormant = await record.readDormant();
+  const dormant = await record.read('dormant');
   const claim = dormant?.claim;
   if (isDormant(dormant) && claim?.instanceId === identity.instanceId) {
     const { data, shortfalls } = dormant;

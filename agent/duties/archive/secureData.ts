@@ -38,14 +38,14 @@ export async function secureData(
 ): Promise<void> {
   const { identity, record, restore, log, clock } = basics;
   const { etcdVersion: version } = data;
-  const settings = await record.readSettings();
-  if (settings === null || !(settings.auth ?? (await record.readAccess())?.isAuthOn)) return;
+  const settings = await record.read('settings');
+  if (settings === null || !(settings.auth ?? (await record.read('access'))?.isAuthOn)) return;
   const [auth, bootstrap, transport, upgrade, lock] = await Promise.all([
     record.readAuth(),
-    record.readBootstrap(),
-    record.readTransport(),
-    record.readUpgrade(),
-    record.readLock(),
+    record.read('bootstrap'),
+    record.read('transport'),
+    record.read('upgrade'),
+    record.read('lock'),
   ]);
   const facts = { settings, auth, bootstrap, transport, upgrade, lock, version, nowMs: clock.awsMs() };
   const obstacle = whyAuthMustStayOff(facts);
@@ -65,7 +65,7 @@ export async function secureData(
       const etcd = { ...api, readAllUsers: () => readUsersAtOnce(api, target.dataDir, clock) };
       const { enabled } = await etcd.status();
       // The record of a cluster that has had no members since a release before 2.0 does not know that auth has been on.
-      if (wasOn || enabled || isAuthInForce(facts, await record.readAccess()))
+      if (wasOn || enabled || isAuthInForce(facts, await record.read('access')))
         await secureRestoredUsers(basics, etcd, settings);
       return 'done';
     });

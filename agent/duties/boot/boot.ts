@@ -76,10 +76,10 @@ async function decide(
   const { instanceId } = context.identity;
   const first = decideBoot({ instanceId, disk: await readDiskState(context) });
   if (first.action !== 'readRecord') return { decision: first, bootstrap: null };
-  const bootstrap = await context.record.readBootstrap();
+  const bootstrap = await context.record.read('bootstrap');
   const adoption = bootstrap === null || bootstrap.adopted ? await awaitsAdoption(bootstrap !== null) : null;
   const started = adoption === null ? await context.record.readStarted(instanceId) : null;
-  const hasDormantItem = bootstrap?.isUnfinished === true && (await context.record.readDormant()) !== null;
+  const hasDormantItem = bootstrap?.isUnfinished === true && (await context.record.read('dormant')) !== null;
   const record = { bootstrap, adoption, claim: started?.claim ?? null, hasDormantItem };
   // Read again, since the queries took time.
   return { decision: decideBoot({ instanceId, disk: await readDiskState(context), record }), bootstrap };

@@ -31,7 +31,7 @@ export function createReplacementFence({ identity, layout, aws, record, reports,
   let judged: Listing | undefined;
 
   async function readClaim(): Promise<void> {
-    const [settings, bootstrap] = await Promise.all([record.readSettings(), record.readBootstrap()]);
+    const [settings, bootstrap] = await Promise.all([record.read('settings'), record.read('bootstrap')]);
     const claimedAt = settings?.takeoverRequestedAt ?? bootstrap?.createdAt;
     if (settings === null || claimedAt === undefined) return;
     const { hostedZone, takeoverRequestedAt } = settings;

@@ -42,7 +42,7 @@ export function createClientAccess({ layout, volume, record, clock, log }: Agent
 
   async function read(): Promise<void> {
     const before = revocations;
-    const [access, added] = await Promise.all([record.readAccess(), record.readRevocations(before.length)]);
+    const [access, added] = await Promise.all([record.read('access'), record.readRevocations(before.length)]);
     // Another call may have read more meanwhile.
     if (list === null || before.length + added.length > revocations.length) {
       revocations = [...before, ...added];

@@ -20,20 +20,16 @@ export interface OldAccess {
   credentials(member: Pick<EtcdCall, 'address' | 'version'>): Promise<EtcdCredentials>;
 }
 
-export function createOldAccess(
-  aws: Pick<Aws, 'call'>,
-  record: Pick<ClusterRecord, 'readSettings' | 'readAdoption'>,
-  log: Log,
-): OldAccess {
+export function createOldAccess(aws: Pick<Aws, 'call'>, record: Pick<ClusterRecord, 'read'>, log: Log): OldAccess {
   let logged: string | null = null;
 
   async function read(): Promise<OldSecret | null> {
-    const arn = (await record.readSettings())?.adopt?.secretArn;
+    const arn = (await record.read('settings'))?.adopt?.secretArn;
     if (arn === undefined) return null;
     const secret = await readOldSecret(aws, arn);
     const { refusal } = secret;
     if (refusal !== null) {
-      const adoption = await record.readAdoption();
+      const adoption = await record.read('adoption');
       if (adoption === null || adoption.phase === 'rolledBack') throw new Error(refusal);
       // Once an adoption has begun, joins and the rollback depend on the usable parts of the secret.
       if (refusal !== logged) log('the secret of the adoption must be corrected', { refusal }, 'error');

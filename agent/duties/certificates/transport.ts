@@ -62,11 +62,11 @@ export function createTransport(
   }
 
   async function readClusterTransport(): Promise<ClusterTransport> {
-    const item = await record.readTransport();
+    const item = await record.read('transport');
     // The record is written once, so it is not read again.
-    if (item === null) born ??= await record.readBootstrap();
+    if (item === null) born ??= await record.read('bootstrap');
     // Before an adoption, the agents only connect to the old cluster.
-    const old = item === null && born === null ? (await record.readSettings())?.adopt : undefined;
+    const old = item === null && born === null ? (await record.read('settings'))?.adopt : undefined;
     cluster = old && areSecure(old.endpoints) ? { settled: 'tls', moving: false } : clusterTransport(born, item);
     return cluster;
   }
@@ -157,7 +157,7 @@ export function createTransport(
       // An instance that only waits for an adoption has certificates too.
       certificates.removeOldKeys();
       if (disk.member()?.tls === undefined) return;
-      const settings = await record.readSettings().catch(fallBackTo(null));
+      const settings = await record.read('settings').catch(fallBackTo(null));
       const domain = settings && clusterDomain(settings.cluster, settings.hostedZone.name).replace(/\.$/, '');
       const names = [domain ? lastingNames(domain) : [], settings?.loadBalancer?.dnsName ?? []].flat();
       // If the secret cannot be read, the old CA stays trusted.

@@ -14,7 +14,7 @@ import { type DataComparison, withoutVerdict } from './comparisonPlan.ts';
 import { compareFiles, type FilesAccess } from './fileHash/compareFiles.ts';
 
 export interface ComparisonAccess extends FilesAccess, Pick<AgentContext, 'identity' | 'log'> {
-  readonly record: FilesAccess['record'] & Pick<ClusterRecord, 'readComparison' | 'replaceComparison'>;
+  readonly record: FilesAccess['record'] & Pick<ClusterRecord, 'read' | 'replaceComparison'>;
 }
 
 export type CompareLarge = (
@@ -32,12 +32,12 @@ const pollMs = 1_000;
 export const compareOrShare: CompareLarge = async (access, state, databaseBytes) => {
   const { record, clock, readClusterView } = access;
   const limits = { databaseBytes, deadlineMs: clock.monotonicMs() + plannedComparisonMs(databaseBytes) };
-  const firstToken = (await record.readComparison())?.token ?? 0;
+  const firstToken = (await record.read('comparison'))?.token ?? 0;
   let ownAttempts = 0;
 
   /** Returns null while there is no result yet. */
   async function takeStep(): Promise<DataComparison | null> {
-    const recorded = await record.readComparison();
+    const recorded = await record.read('comparison');
     const { token = 0, result, beganMs = 0 } = recorded ?? {};
     if (token > firstToken && result !== undefined && isConclusive(result, state))
       return { result, agreed: null, slowestMs: 0, beganMs };
@@ -69,7 +69,7 @@ export function isConclusive(result: DataVerdict, { members }: ClusterState): bo
 /** The routine comparison. It keeps its distance from that of another agent, which may have counted as a confirmation. */
 export const compareUnlessJustDone: CompareLarge = async (access, state, databaseBytes) => {
   const { record, identity, clock } = access;
-  const recorded = await record.readComparison();
+  const recorded = await record.read('comparison');
   const isOfOther = recorded !== null && recorded.member !== identity.instanceId;
   const isJustDone = isOfOther && clock.preciseMs() < recorded.busyUntilMs + state.settings.compareDataSeconds * 1_000;
   const own = isJustDone
@@ -91,7 +91,7 @@ async function compareUnderClaim(
   /** A failure only lets another agent compare as well. */
   async function note(result?: DataVerdict): Promise<void> {
     try {
-      const current = await record.readComparison();
+      const current = await record.read('comparison');
       if (current?.member !== own.member || current.beganMs !== own.beganMs) return;
       const busyUntilMs = clock.preciseMs() + (result === undefined ? claimMs : 0);
       await record.replaceComparison(current, { ...own, busyUntilMs, ...(result && { result }) });

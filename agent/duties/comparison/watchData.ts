@@ -100,7 +100,7 @@ export function createDataWatch(
    * would read the whole database again. Returns whether it does.
    */
   async function continueInterval(state: ClusterState): Promise<boolean> {
-    const [last, found] = await Promise.all([record.readComparison(), record.readData()]);
+    const [last, found] = await Promise.all([record.read('comparison'), record.read('data')]);
     if (last?.result === undefined || listDiffering(last.result).length > 0 || !isConclusive(last.result, state))
       return false;
     if (found !== null && (found.findings.length > 0 || found.split !== undefined)) return false;
@@ -113,7 +113,7 @@ export function createDataWatch(
 
   /** Reports what the previous leader has found, and schedules the first comparison. */
   async function takeOver({ members }: ClusterState, everyMs: number, nowMs: number): Promise<void> {
-    const found = (await record.readData()) ?? nothing;
+    const found = (await record.read('data')) ?? nothing;
     // Confirmations must be apart, and the previous leader may have compared a moment ago.
     nextAtMs = nowMs + (found.findings.length > 0 ? everyMs : Math.min(everyMs, firstAfterMs));
     comparedAtMs = nowMs;
@@ -145,7 +145,7 @@ export function createDataWatch(
     // A planned pause is no time without a result.
     if (nowMs - comparedAtMs >= blindAfterMs && settingsWhileCalm !== null) comparedAtMs = nowMs;
     if (result.verdict !== 'unknown' || whyNotComparable([version]) !== null) comparedAtMs = nowMs;
-    const { findings: known, agreedVoters, split } = (await record.readData()) ?? nothing;
+    const { findings: known, agreedVoters, split } = (await record.read('data')) ?? nothing;
     const before = { findings: known, agreedVoters, ...(split && { split }) };
     const after = updateRecordedData(before, result, members);
     const { findings } = after;

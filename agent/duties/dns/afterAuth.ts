@@ -12,8 +12,8 @@ export function withWaitForAuth(dns: Dns, { record }: Pick<AgentBasics, 'record'
   let isPublished = false;
 
   async function awaitsAuth(): Promise<boolean> {
-    if ((await record.readSettings())?.auth !== true) return false;
-    const [bootstrap, auth] = await Promise.all([record.readBootstrap(), record.readAuth()]);
+    if ((await record.read('settings'))?.auth !== true) return false;
+    const [bootstrap, auth] = await Promise.all([record.read('bootstrap'), record.readAuth()]);
     return bootstrap?.withAuth === true && auth?.hasBeenOn === undefined;
   }
 

@@ -11,7 +11,7 @@ export async function readNameTargets(
 ): Promise<readonly NameTarget[] | null> {
   if (values.every(({ isManaged }) => isManaged)) return listNameTargets(values, {});
   try {
-    const before = (await record.readNames())?.instances ?? {};
+    const before = (await record.read('names'))?.instances ?? {};
     const instances = noteInstances(values, before);
     if (!isDeepStrictEqual(instances, before)) await record.writeNames({ instances });
     return listNameTargets(values, instances);

@@ -42,7 +42,7 @@ export function createAwsReach(
 
   /** @throws Error if the record does not answer */
   async function probe(services: readonly DutyService[]): Promise<readonly DutyService[]> {
-    const settings = await record.readSettings();
+    const settings = await record.read('settings');
     if (settings === null) return [];
     const results = await Promise.all(
       services.map((service) => {

@@ -35,14 +35,14 @@ export function createIdleLeaderWatch(context: AgentContext): () => Promise<void
     const isLate = before !== null && clock.monotonicMs() - before.sinceMs >= lateAfterMs;
     const [{ state }, last] = await Promise.all([
       readClusterView(isLate ? 'instances' : 'members'),
-      record.readDuties(),
+      record.read('duties'),
     ]);
     if (state === null) return;
     const note = `${state.leaderId} ${last?.at}`;
     idle =
       before?.note === note
         ? before
-        : { note, sinceMs: clock.monotonicMs(), leadership: await record.readLeadership() };
+        : { note, sinceMs: clock.monotonicMs(), leadership: await record.read('leadership') };
     const possible = findPossibleTakeover(state, identity.instanceId);
     if (possible === null) return;
     const afterMs = possible.choice === 'first' ? idleAllowedMs : 2 * idleAllowedMs;

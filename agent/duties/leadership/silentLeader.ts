@@ -107,7 +107,7 @@ export function createSilentLeaderWatch(context: AgentContext, sources: SilentLe
       watch.leadership = undefined;
       return null;
     }
-    if (watch.leadership === undefined) watch.leadership = await record.readLeadership();
+    if (watch.leadership === undefined) watch.leadership = await record.read('leadership');
     const reachesMoreForMs = nowMs() - (watch.reachesMoreSinceMs ?? nowMs());
     const takeovers = countRecentTakeovers(watch.leadership, clock.awsMs());
     return whyTakeOver({ presence, silentForMs, reachesMoreForMs, takeovers });
@@ -115,7 +115,7 @@ export function createSilentLeaderWatch(context: AgentContext, sources: SilentLe
 
   async function isExcused({ presence, heardAtMs, leaderName }: Watch): Promise<boolean> {
     if (presence === null) return true;
-    const agentRelease = await record.readAgentRelease();
+    const agentRelease = await record.read('agentRelease');
     return isSilenceExcused({ presence, silentForMs: nowMs() - heardAtMs, leaderName, agentRelease });
   }
 

@@ -24,7 +24,7 @@ export function createAdoptionWatch(context: AgentContext) {
   return async (): Promise<ClusterState | null> => {
     if (isOver) return null;
     const hadMember = context.disk.hasMember();
-    const adoption = await context.record.readAdoption();
+    const adoption = await context.record.read('adoption');
     isOver = hadMember && (adoption === null || hasReached(adoption, 'adopted'));
     return isMixed(adoption) ? watchAdoption(context) : null;
   };
@@ -33,7 +33,7 @@ export function createAdoptionWatch(context: AgentContext) {
 /** Runs one round, in every agent. Returns the state of the cluster if this agent acts for an old leader. */
 export async function watchAdoption(context: AgentContext): Promise<ClusterState | null> {
   const { identity, record, readClusterView, dns } = context;
-  if (!isMixed(await record.readAdoption())) return null;
+  if (!isMixed(await record.read('adoption'))) return null;
   const { state } = await readClusterView();
   if (state === null) return null;
   await holdLockKeys(state, context);
@@ -108,8 +108,8 @@ export function createAdoptionWait({ record, releases, transport, clock }: Agent
 
   /** @param isAdopted whether the bootstrap record is that of an adoption */
   return async (isAdopted: boolean): Promise<string | null> => {
-    if (isAdopted && hasReached(await record.readAdoption(), 'joining')) return null;
-    const { adopt } = (await record.readSettings()) ?? {};
+    if (isAdopted && hasReached(await record.read('adoption'), 'joining')) return null;
+    const { adopt } = (await record.read('settings')) ?? {};
     if (adopt === undefined) return isAdopted ? 'the adoption was rolled back' : null;
     if (prepared === null || clock.monotonicMs() - prepared.atMs >= prepareEveryMs) {
       const reason = await prepare(adopt.endpoints).catch(

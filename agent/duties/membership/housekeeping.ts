@@ -67,7 +67,7 @@ export function createHousekeeping(context: AgentContext): Housekeeping {
   }
 
   async function round(): Promise<HousekeepingOutcome> {
-    const lock = await record.readLock();
+    const lock = await record.read('lock');
     if (lock?.isDrill) await freeLockOfStoppedDrill(lock);
     const view = await readClusterView();
     if (view.state !== null) await workAlsoUnderLock(view.state);

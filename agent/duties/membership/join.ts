@@ -102,7 +102,7 @@ async function takeNextStep(
   { hasOperationEnded, secondMember, need }: Attempt,
 ): Promise<JoinStep | 'outdated'> {
   const { record, readClusterView, install, turns } = joiner;
-  const [lock, dormant] = await Promise.all([record.readLock(), record.readDormant()]);
+  const [lock, dormant] = await Promise.all([record.read('lock'), record.read('dormant')]);
   // The cluster no longer has members, or its first member is not ready for others.
   if (hasOperationEnded(lock) || isDormant(dormant)) return 'outdated';
   const paused = whyLockForbids(joiner, lock);
@@ -206,7 +206,7 @@ async function changeInTurn(
   const view = await readClusterView(expected.action === 'add' ? 'capacity' : 'fresh');
   if (view.state === null) return { changed: false, result: view.reason };
   // An operation can have begun while the release was downloaded.
-  const paused = whyLockForbids(joiner, await record.readLock());
+  const paused = whyLockForbids(joiner, await record.read('lock'));
   if (paused !== null) return { changed: false, result: paused };
   const { state } = view;
   if (blocksJoining(state.adoption)) return { changed: false, result: 'the adoption is being rolled back' };
@@ -278,7 +278,7 @@ async function buildSpec(
   members: MemberSpec['members'],
   version: string,
 ): Promise<MemberSpec> {
-  const bootstrap = await record.readBootstrap();
+  const bootstrap = await record.read('bootstrap');
   return {
     name: identity.instanceId,
     version,

@@ -31,7 +31,7 @@ export async function readInstanceFacts(context: LeavingContext, done: LeaveProg
     stoppedByRecovery: await whyStoppedByRecovery(context),
     ...(givenUp !== null && context.supervisor.pid === null && { givenUp }),
     disk: isMember ? 'member' : withoutMember,
-    dormant: hasRun ? await record.readDormant() : null,
+    dormant: hasRun ? await record.read('dormant') : null,
     done,
   };
 }

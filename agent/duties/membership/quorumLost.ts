@@ -45,7 +45,7 @@ export function createQuorumLost(context: AgentContext): (observation: Observati
  */
 async function nameVoters(voters: readonly string[], { record, notes }: AgentContext): Promise<readonly string[]> {
   if (!voters.includes('')) return voters;
-  const added = (await record.readTurn())?.newMember?.instanceId;
+  const added = (await record.read('membership'))?.newMember?.instanceId;
   if (added === undefined || voters.includes(added)) return voters;
   const named = voters.with(voters.indexOf(''), added);
   notes.noteVoters(named);

@@ -48,7 +48,7 @@ export function createReplacement(
       return reason;
     }
     if (!(await record.claimDataReplacement(memberId))) {
-      refusal = { reason: describeOtherReplacement(await record.readDataReplacement(), instanceId), untilMs };
+      refusal = { reason: describeOtherReplacement(await record.read('data-replacement'), instanceId), untilMs };
       return refusal.reason;
     }
     if (uploaded !== memberId) await context.uploadReplaced();
@@ -58,7 +58,7 @@ export function createReplacement(
   }
 
   return async (memberId) => {
-    const finding = (await record.readData())?.findings.find((one) => one.memberId === memberId);
+    const finding = (await record.read('data'))?.findings.find((one) => one.memberId === memberId);
     if (finding === undefined) return reports.set('replacement', []);
     const reason = await takeStep(finding).catch(describeError);
     logChange(reason, 'replacement of this member', { memberId, reason }, 'warn');

@@ -15,8 +15,8 @@ import { readActiveSettings } from '../runtime/view/givenUp.ts';
 export async function resumeLeftovers(context: AgentContext): Promise<void> {
   const { identity, record, clock } = context;
   // The lock is read last, so that it is not older than the rotation.
-  const rotation = await record.readRotation();
-  const lock = await record.readLock();
+  const rotation = await record.read('rotation');
+  const lock = await record.read('lock');
   const left = whyRotationIsAbandoned(rotation, lock, clock.awsMs());
   if (rotation !== null && left !== null)
     await resume(context, rotation.region ?? identity.homeRegion, rotation.suspended, left.reason);
@@ -35,7 +35,7 @@ async function resume(
   suspendedByOperation: readonly string[],
   reason: string,
 ): Promise<void> {
-  const groupName = (await record.readSettings())?.groupName;
+  const groupName = (await record.read('settings'))?.groupName;
   if (groupName === undefined) return;
   const instances = instancesIn(region);
   const { suspendedProcesses } = await instances.group(groupName);

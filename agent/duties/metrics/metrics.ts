@@ -153,10 +153,10 @@ export function createMetrics(context: AgentContext): Metrics {
   }: Description): Promise<Values<ClusterMetric>> {
     const [view, bootstrap, testFailed, lock, archiveGaps] = await Promise.all([
       awaitBriefly(readClusterView()),
-      awaitBriefly(record.readBootstrap()),
-      awaitBriefly(record.readRestoreTest().then((test) => listFailedTestProblems(test).length > 0)),
-      awaitBriefly(record.readLock().then((item) => item ?? ('never taken' as const))),
-      awaitBriefly(record.readArchive().then((archive) => countRecentGaps(archive, clock.awsMs()))),
+      awaitBriefly(record.read('bootstrap')),
+      awaitBriefly(record.read('restore-test').then((test) => listFailedTestProblems(test).length > 0)),
+      awaitBriefly(record.read('lock').then((item) => item ?? ('never taken' as const))),
+      awaitBriefly(record.read('archive').then((archive) => countRecentGaps(archive, clock.awsMs()))),
     ]);
     const state = view?.state;
     const version = etcd.version ?? state?.version;
@@ -200,7 +200,7 @@ export function createMetrics(context: AgentContext): Metrics {
       const atMs = clock.awsMs();
       const { cluster, instanceId } = identity;
       const own = ofMember(described);
-      settings = (await awaitBriefly(record.readSettings())) ?? settings;
+      settings = (await awaitBriefly(record.read('settings'))) ?? settings;
       const only = settings?.onlyMetrics;
       const leads = described.member?.isLeader === true;
       const reportsClients = leads && only?.includes(clientMetric) !== false;

@@ -129,7 +129,7 @@ export function createReleaseTaking(
   /** Takes the next step towards the release with this SHA-256. */
   async function moveTo(wanted: string): Promise<void> {
     if (isFinished && running === wanted) return report(null);
-    const before = await record.readAgentRelease();
+    const before = await record.read('agentRelease');
     const step = decideReleaseStep({ instanceId, running, wanted, record: before, givenUp, nowMs: clock.awsMs() });
     const release = nameRelease(wanted);
     if (step.action === 'report')
@@ -171,7 +171,7 @@ export function createReleaseTaking(
       return trial.excuse();
     }
     if (!(await endTrial())) return;
-    const settings = await record.readSettings();
+    const settings = await record.read('settings');
     if (settings !== null && !isLeaving) await moveTo(settings.agentSha256);
   };
 }

@@ -31,7 +31,7 @@ export async function whyStoppedByRecovery({ layout, record }: AgentContext): Pr
   const { recovery } = markersOnRoot(layout.state);
   const note = recovery.read();
   if (note === null) return null;
-  const lock = await record.readLock();
+  const lock = await record.read('lock');
   if (holdsLock(lock, note.token)) return `${lock?.holder} has stored the data of this member and replaces it`;
   removeMarkers(recovery);
   return null;

@@ -83,14 +83,14 @@ export function createInterventions(
     await readBriefly(pause.refresh());
     const [paused] = pause.listInForce();
     if (paused === undefined) return null;
-    const lock = inPause === 'runsForOperation' ? await readBriefly(record.readLock()) : null;
+    const lock = inPause === 'runsForOperation' ? await readBriefly(record.read('lock')) : null;
     if (lock?.holder !== undefined && lock.allowsRestarts) return null;
     return { reason: describePause(paused), untilMs: Date.parse(paused.until), isPaused: true };
   }
 
   async function readDone(intervention: Intervention): Promise<readonly DoneIntervention[]> {
     if (getInterventionRule(intervention).brake?.of !== 'cluster') return listOwn();
-    const shared = await readBriefly(record.readMoves());
+    const shared = await readBriefly(record.read('moves'));
     ofOthers = shared?.moves.filter(({ instanceId }) => instanceId !== identity.instanceId) ?? ofOthers;
     return [...listOwn(), ...ofOthers];
   }
@@ -132,7 +132,7 @@ export function createInterventions(
   }
 
   async function share({ why: _, ...move }: DoneIntervention): Promise<void> {
-    const before = await record.readMoves();
+    const before = await record.read('moves');
     const moves = selectRecent([...(before?.moves ?? []), move], move.atMs);
     if (!(await record.replaceMoves(before, { moves }))) throw new Error('another agent has counted one meanwhile');
   }

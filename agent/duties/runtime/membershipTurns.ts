@@ -84,7 +84,7 @@ export function createMembershipTurns({ identity, record, clock }: AgentBasics):
   }
 
   async function read(): Promise<MembershipTurn | null> {
-    const turn = await record.readTurn();
+    const turn = await record.read('membership');
     noteTurn(turn);
     return turn;
   }
@@ -195,7 +195,7 @@ export function createMembershipTurns({ identity, record, clock }: AgentBasics):
   }
 }
 
-/** Returns the turn as `readTurn` does. The record sets the key itself. */
+/** Returns the turn as `read` does. The record sets the key itself. */
 function addKey(turn: Omit<MembershipTurn, 'cluster' | 'item'>): MembershipTurn {
   return { cluster: '', item: 'membership', ...turn };
 }

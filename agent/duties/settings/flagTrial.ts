@@ -64,7 +64,7 @@ export function createFlagTrial({ identity, layout, record, reports, log, clock 
 
   async function recordStep({ state, event }: Extract<FlagStep, { state: unknown }>, facts: FlagFacts): Promise<void> {
     if (!(await record.replaceFlags(note.value.recorded, state))) return;
-    know(facts.wanted, await record.readFlags());
+    know(facts.wanted, await record.read('flags'));
     if (event === undefined) return;
     await record.audit({
       what: `the flags of etcd were ${event} on ${member}`,

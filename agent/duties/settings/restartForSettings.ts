@@ -43,7 +43,7 @@ export async function restartForSettings(
     const { from = 0, to = 0 } = tuning.getCatchUpChange() ?? {};
     return to < from || endsNoSpace(before.alarms);
   }
-  const isAdopted = disk.member()?.admitsOldPeers && hasReached(await record.readAdoption(), 'adopted');
+  const isAdopted = disk.member()?.admitsOldPeers && hasReached(await record.read('adoption'), 'adopted');
   // Restarts for certificates and for room are possible during a halted upgrade, which still needs its snapshot count.
   const findUsualSpec = () =>
     (isAdopted ? withoutOldPeers : withUsualSnapshots)(transport.isStale() || makesRoom() ? null : disk.member());

@@ -53,9 +53,9 @@ export function createTuning(
 
   async function read(): Promise<KnownTuning | null> {
     const [settings, timing, flags] = await Promise.all([
-      record.readSettings(),
-      record.readTiming(),
-      record.readFlags(),
+      record.read('settings'),
+      record.read('timing'),
+      record.read('flags'),
     ]);
     lastSettings = settings;
     if (settings === null) return null;
@@ -65,7 +65,7 @@ export function createTuning(
     const { metrics, tracing } = settings.monitoring ?? {};
     const ownedNames = (await readOwnedNames(settings)) ?? known.value?.ownedNames ?? [];
     const { tuneMemory, boundLog } = settings;
-    const isAdopting = settings.adopt !== undefined && !hasReached(await record.readAdoption(), 'adopted');
+    const isAdopting = settings.adopt !== undefined && !hasReached(await record.read('adoption'), 'adopted');
     const fresh = {
       ...pickFlagSettings(settings),
       ...((metrics || tracing) && { monitoring: { ...settings.monitoring, cluster, instanceId, address } }),

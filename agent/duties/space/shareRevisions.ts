@@ -27,7 +27,7 @@ export interface RevisionSharing {
 const callTimeoutMs = 5_000;
 
 export async function readRecordedRevisions({ record }: AgentContext, clusterId: string): Promise<Recorded> {
-  const item = await record.readRevisions();
+  const item = await record.read('revisions');
   return item?.clusterId === clusterId ? { marks: item.marks, sizes: item.sizes ?? [] } : { marks: [], sizes: [] };
 }
 

@@ -33,7 +33,7 @@ export async function openAccessWriter(
   { record, log, clock }: UsersContext,
   settings: UserSettings,
 ): Promise<AccessWriter> {
-  let item = await record.readAccess();
+  let item = await record.read('access');
   const state = (): AccessState => {
     const { isAuthOn = false, granted, withdrawals = 0, byHand } = item ?? {};
     return { isAuthOn, granted, withdrawals, byHand };

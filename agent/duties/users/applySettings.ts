@@ -63,7 +63,7 @@ async function beginCheck(parts: SettingsParts, waitMs: number) {
   const { context, settings, writer } = parts;
   const [{ passwords, unread }, dormant] = await Promise.all([
     readGatewayPasswords(context, settings.users ?? {}, waitMs),
-    context.record.readDormant(),
+    context.record.read('dormant'),
   ]);
   function toResult(reading: Awaited<ReturnType<UserCheck['match']>>, ofAuth: readonly Problem[]): Applied {
     const { facts, enabled, revision } = reading;

@@ -41,7 +41,7 @@ export function createAuthWriter(
     for (let tries = 0; clock.monotonicMs() - confirmedAtMs > confirmEveryMs; tries++) {
       if (tries === 3) throw new Error('the cluster record answers too slowly to change the users');
       const startMs = clock.monotonicMs();
-      const [currentSettings, auth] = await Promise.all([record.readSettings(), record.readAuth()]);
+      const [currentSettings, auth] = await Promise.all([record.read('settings'), record.readAuth()]);
       const isSame =
         currentSettings?.auth === settings.auth && isDeepStrictEqual(currentSettings?.users, settings.users);
       if (!isSame || auth?.token !== item?.token) throw overtaken();

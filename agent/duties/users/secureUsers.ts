@@ -24,7 +24,7 @@ export async function secureRestoredUsers(
 ): Promise<void> {
   const { record } = context;
   const writer = createAuthWriter(context, etcd, settings, await record.readAuth());
-  const [dormant, access] = await Promise.all([record.readDormant(), openAccessWriter(context, settings)]);
+  const [dormant, access] = await Promise.all([record.read('dormant'), openAccessWriter(context, settings)]);
   const restore = identifyLastRestore(dormant);
   // The users of another cluster, or of a time that the record does not know.
   if (restore !== undefined && writer.state().noted === undefined)

@@ -57,7 +57,7 @@ export function createUserKeeping(
   let memory: UserMemory = {};
 
   async function round(leads: boolean): Promise<void> {
-    const settings = leads ? await record.readSettings() : null;
+    const settings = leads ? await record.read('settings') : null;
     if (settings === null) {
       last = null;
       memory = {};
@@ -114,9 +114,9 @@ export function createUserKeeping(
     const { users, auth } = settings;
     const [{ etcd, clusterVersion }, bootstrap, transport, adoption] = await Promise.all([
       connect(),
-      record.readBootstrap(),
-      record.readTransport(),
-      record.readAdoption(),
+      record.read('bootstrap'),
+      record.read('transport'),
+      record.read('adoption'),
     ]);
     const cluster = { clusterVersion, transport: clusterTransport(bootstrap, transport), adoption };
     const writer = createAuthWriter(context, etcd, settings, item);
@@ -128,9 +128,9 @@ export function createUserKeeping(
     const binding = { settings, auth: item, bootstrap };
     async function readObstacle(): Promise<string | null> {
       const [transport, upgrade, lock] = await Promise.all([
-        record.readTransport(),
-        record.readUpgrade(),
-        record.readLock(),
+        record.read('transport'),
+        record.read('upgrade'),
+        record.read('lock'),
       ]);
       return whyAuthMustStayOff({
         ...binding,

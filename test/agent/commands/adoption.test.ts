@@ -49,7 +49,7 @@ function cluster(names: string, phase: AdoptionRecord['phase'] = 'joining', vers
     isSuperseded: () => false,
     isAbandoned: () => false,
     receivedAtMs: performance.now(),
-    record: { readLock: async () => lock, readAdoption: async () => adoption, audit: jest.fn() },
+    record: { lock: async () => lock, adoption: async () => adoption, audit: jest.fn() },
     readClusterView: async () => ({ state }),
     membership: () => ({ moveLeader }),
     turns: { take },
@@ -179,7 +179,7 @@ test.each<[string, AdoptionContext['readClusterView']]>([
 
 test('a step waits a minute for the record of the adoption', async () => {
   const { context } = cluster('o1');
-  jest.spyOn(context.record, 'readAdoption').mockResolvedValue(null);
+  Object.assign(context.record, { adoption: async () => null });
   await expect(resultAfter(60_000, requireAdoption(context))).rejects.toThrow('within 60 s: it contains no adoption');
 });
 

@@ -26,10 +26,10 @@ async function member({ record = {}, ...parts }: Parts = {}) {
     address: (await fakeEtcd(versionOf('2.3.8', '2.3.0'))).address,
     readClusterView: async () => ({ state }),
     record: {
-      readArchive: nothing,
-      readSettings: nothing,
+      archive: nothing,
+      settings: nothing,
       ...forgetfulAgreements,
-      readBootstrap: async () => ({ clusterToken: 'c' }),
+      bootstrap: async () => ({ clusterToken: 'c' }),
       replaceBackup: async (...both) => recorded.push(...both) > 0,
       ...record,
     },
@@ -50,7 +50,7 @@ test.each([
   ['is recorded as the first one', null],
   ['is recorded once the time of another member is over', { busyUntilMs: 5_000 }],
 ])('a backup %s', async (_, known) => {
-  const { run, recorded } = await member({ record: { readBackup: async () => known } });
+  const { run, recorded } = await member({ record: { backup: async () => known } });
   expect(await run()).toEqual({ ...backup, ms: 0 });
   expect(recorded).toMatchObject([known, { running: { member: 'i-1' } }, known, { last: backup, busyUntilMs: 0 }]);
 });
@@ -75,7 +75,7 @@ test.each([
 ])('an operation that finds a running backup %s', async (_, later, outcome) => {
   const requestBackup = jest.fn(async () => {});
   const readBackup = async () => (elapsedMs() < 7_000 ? { busyUntilMs: 5_001 } : { busyUntilMs: 0, ...later });
-  const { run, uploads } = await member({ record: { readBackup, requestBackup } });
+  const { run, uploads } = await member({ record: { backup: readBackup, requestBackup } });
   expect(await run()).toEqual(outcome);
   expect(uploads.length > 0).toBe(outcome.member === 'i-1');
   expect(requestBackup).toHaveBeenCalledTimes(1);
@@ -102,7 +102,7 @@ test.each([
     requestedAt = new Date(atMs).toISOString();
   };
   const clock = { ...systemClock, awsMs: () => 5_000, preciseMs };
-  const { context } = await member({ record: { readBackup, requestBackup }, clock });
+  const { context } = await member({ record: { backup: readBackup, requestBackup }, clock });
   const request = { operation: 'upgrade', timeoutMs: 60_000 };
   expect(await inFakeTime(() => withMockedComparison.backUp(request, context))).toMatchObject(outcome);
   expect(requestedAt > at).toBe(isOutdated);

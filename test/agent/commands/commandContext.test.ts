@@ -4,7 +4,7 @@ import { contextWith } from './fakeMember.ts';
 
 const context = (token: number, isSuperseded: boolean) =>
   contextWith({
-    record: { readLock: async () => ({ token, holder: 'an execution' }) },
+    record: { lock: async () => ({ token, holder: 'an execution' }) },
     isSuperseded: () => isSuperseded,
   });
 

@@ -60,7 +60,7 @@ test('a member with the older storage version also needs the older cluster versi
 });
 
 test('an error is retried until the timeout, and the fault names it', async () => {
-  const { context } = await member(at('3.6.0'), { record: { readLock: failing('throttled') } });
+  const { context } = await member(at('3.6.0'), { record: { lock: failing('throttled') } });
   const ended = await inFakeTime(() => prepareDowngrade(down, context));
   expect(ended).toEqual({ ...fault('ClusterVersionNotReached', '5 s: throttled'), ms: 6_000 });
 });

@@ -20,7 +20,7 @@ async function checkWith(readLock: () => Promise<object>, pause: object | null =
     identity: { instanceId: 'i-a' },
     fencingToken: 7,
     clock: { awsMs: () => nowMs },
-    record: { readLock },
+    record: { lock: readLock },
     ...interventionsWith({ record: { readPause: async () => pause, replacePause: async () => false } }),
     turns: { take } as object,
     readClusterView: async () => ({ state: { members, leaderId: 'id-i-a', regions: [], peers: [] } }),

@@ -24,7 +24,7 @@ export function contextWith({ address = '127.0.0.1', record = {}, ...parts }: Pa
   return partly<AdoptionContext>({
     identity: { instanceId: 'i-1', cluster: 'main', address },
     layout: layoutBelow(newFolder()),
-    record: { readLock: async () => ({ holder: 'an execution', token: 7 }), ...record },
+    record: { lock: async () => ({ holder: 'an execution', token: 7 }), ...record },
     log: () => {},
     observe: async () => ({}),
     reports: createReports(),

@@ -19,7 +19,7 @@ async function prepareMeasuring() {
     return { kvs, more: left.length > 1 };
   });
   const context = contextWith({
-    record: { readSettings: async () => ({ adopt: { endpoints: [`http://${address}`] } }) },
+    record: { settings: async () => ({ adopt: { endpoints: [`http://${address}`] } }) },
     clock: { monotonicMs: () => nowMs },
   });
   return (from: string) => measureOldValues({ from }, context);

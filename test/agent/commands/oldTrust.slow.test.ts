@@ -10,7 +10,7 @@ import { createOldAccess } from '../../../agent/duties/certificates/oldAccess.ts
 import { describeFailedConnections } from '../../../tasks/adoption/decide/connections.ts';
 import { type OldTlsOptions, startOldTlsCluster } from '../../cluster/adoption/oldTlsCluster.ts';
 import { onTestFinished } from '../../jest/lifecycle.ts';
-import { partly } from '../../partly.ts';
+import { withRead } from '../../partly.ts';
 import { awsAnswering } from '../duties/context.ts';
 import { contextWith } from './fakeMember.ts';
 
@@ -27,8 +27,8 @@ async function besideOld(options: OldTlsOptions) {
   async function plan(fields: object): Promise<readonly string[]> {
     const secret = { ca: old.ca.certificate, certificate: old.root.certificate, key: old.root.key, ...fields };
     const aws = awsAnswering(async () => ({ SecretString: JSON.stringify(secret) }));
-    const record = { readSettings: async () => ({ adopt }), readAdoption: async () => null };
-    const oldAccess = createOldAccess(aws, partly(record), () => {});
+    const record = { settings: async () => ({ adopt }), adoption: async () => null };
+    const oldAccess = createOldAccess(aws, withRead(record), () => {});
     const { authorities, chain } = await oldAccess.trust();
     const identity = {
       certificate: agent.certificate + chain,

@@ -23,7 +23,7 @@ function agent(state = newFolder(), parts: Parts = {}) {
     finish: jest.fn(async (_token: string, _outcome: object) => {}),
   };
   const upgrade = contextWith({
-    record: { readLock: work },
+    record: { lock: work },
     disk: { hasMember: () => false, member: () => null },
     ...parts,
   });
@@ -120,7 +120,7 @@ test('a cause that quotes a long key fits into the output of Run Command, and ke
 });
 
 const repairing = { holder: 'an execution', token: 7, allowsRepairs: true };
-const withLock = (more: object): Parts => ({ record: { readLock: async () => ({ ...repairing, ...more }) } });
+const withLock = (more: object): Parts => ({ record: { lock: async () => ({ ...repairing, ...more }) } });
 const withView = (more: object): Parts => ({
   readClusterView: async () => ({ state: null, leaderless: true, ...more }),
 });
@@ -143,7 +143,7 @@ test.each<[string, boolean, Parts]>([
   ['the only member restarts', false, withView({ alone: true })],
   ['the operation does not judge losses', false, withLock({ allowsRepairs: false })],
   ['another operation has the lock', false, withLock({ token: 8 })],
-  ['the lock cannot be read', false, { record: { readLock: failing('throttled') } }],
+  ['the lock cannot be read', false, { record: { lock: failing('throttled') } }],
 ])("if %s, the operation's wait for a command fails early: %s", async (_, fails, parts) => {
   const { send, outcome } = agent(newFolder(), { ...withoutQuorum, ...parts });
   await send({ taskToken: 'one', fencingToken: 7, heartbeatSeconds: 1 });

@@ -64,7 +64,7 @@ test('an unhealthy 3.0 is not rolled back, since 2.3 cannot read its log', async
 test('the rollback retries while the record does not respond or another agent has the turn', async () => {
   const { upgrade, context } = broken();
   jest.spyOn(context.turns, 'take').mockResolvedValueOnce({ busy: 'i-2 has the turn' });
-  jest.spyOn(context.record, 'readLock').mockRejectedValueOnce(new Error('throttled'));
+  jest.spyOn(context.record, 'read').mockRejectedValueOnce(new Error('throttled'));
   expect(await upgrade({ timeoutMs: 50 })).toEqual({ ...restored, ms: 2_800 });
 });
 

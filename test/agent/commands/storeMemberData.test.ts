@@ -22,9 +22,9 @@ function member({ record = {}, ...parts }: Record<string, object> = {}) {
       },
     },
     record: {
-      readBootstrap: async () => null,
-      readArchive: async () => null,
-      readDormant: async () => ({ token: 3 }),
+      bootstrap: async () => null,
+      archive: async () => null,
+      dormant: async () => ({ token: 3 }),
       writeCopy: async (copy: object) => void events.push(copy),
       ...record,
     },
@@ -53,7 +53,7 @@ test.each([
   ['has no count beside the archive of another cluster', { last: { index: 1 }, clusterId: 'c2' }, undefined],
 ])('the copy %s', async (_, archive, writes) => {
   const { store, context } = member({
-    record: { readArchive: async () => ({ clusterId: 'c1', writes: 100, ...archive }) },
+    record: { archive: async () => ({ clusterId: 'c1', writes: 100, ...archive }) },
   });
   // A new leader writes the empty entry. The last one is not marked as committed.
   const entries = [entry(1, 1), entry(2, 2, Buffer.alloc(0)), entry(2, 3), hardState(2, 3), entry(2, 4)];
@@ -64,7 +64,7 @@ test.each([
 test('a later operation gets the same copy, and takes over the note that keeps etcd stopped', async () => {
   const { store, events, context } = member();
   const data = await store();
-  Object.assign(context, { fencingToken: 8, record: { readLock: async () => ({ holder: 'later', token: 8 }) } });
+  Object.assign(context, { fencingToken: 8, record: { read: async () => ({ holder: 'later', token: 8 }) } });
   expect([await store(), events.length]).toEqual([data, 4]);
   expect(JSON.parse(readFileSync(join(context.layout.state, 'set-aside'), 'utf8')).token).toBe(8);
 });
@@ -73,7 +73,7 @@ test('the data of an etcd that was stopped before is stored as well', async () =
   const { store, events } = member({
     supervisor: { pid: null, swap: async () => {} },
     disk: { hasMember: () => true, member: () => ({ version: '3.4.45' }) },
-    record: { readDormant: async () => null },
+    record: { dormant: async () => null },
   });
   await store();
   expect(events).toMatchObject(['upload', { dormantToken: 0, data: { etcdVersion: '3.4.45', v2Api: false } }]);
@@ -85,7 +85,7 @@ test('an instance without data stops nothing', async () => {
 });
 
 test.each<[string, Record<string, object>, string, string[]]>([
-  ['the lock is free', { record: { readLock: async () => ({ token: 7 }) } }, 'current token 7, lock free', []],
+  ['the lock is free', { record: { lock: async () => ({ token: 7 }) } }, 'current token 7, lock free', []],
   ['etcd still runs', { supervisor: { pid: 5, swap: async () => {} } }, 'no longer supervises etcd', []],
   ['the upload fails', { uploadData: failing('denied') }, 'the data of i-1 was not copied: denied', ['stop']],
   ['the copy is not recorded', { record: { writeCopy: failing('throttled') } }, 'throttled', ['stop', 'upload']],

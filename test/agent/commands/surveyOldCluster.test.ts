@@ -55,7 +55,7 @@ async function surveyed(each: Answers[], parts: object = {}, { isSecure = false,
     );
   }
   const context = contextWith({
-    record: { readSettings: async () => ({ adopt: { endpoints: urls }, ...more }) },
+    record: { settings: async () => ({ adopt: { endpoints: urls }, ...more }) },
     transport: { trustOldCluster: async () => {}, peerIdentity: () => tls?.identity ?? fail() },
     oldAccess: { trust, credentials: async () => ({ token: 'root' }) },
     install: async () => 'etcd',
@@ -184,7 +184,7 @@ test('the survey has the records of the old names, or 300 characters of the erro
 });
 
 test.each([
-  ['does not have the setting adopt', { record: { readSettings: async () => null } }],
+  ['does not have the setting adopt', { record: { settings: async () => null } }],
   ['no secret', { transport: { trustOldCluster: failing('no secret') } }],
 ])('the preflight fails with: %s', async (text, parts) => {
   const fault = { name: 'PreflightFailed', message: expect.stringContaining(text) };

@@ -82,7 +82,7 @@ test.each<[string, Partial<World>, object, string[]]>([
 });
 
 test.each<[string, object, object]>([
-  ['the lock cannot be read', { record: { readLock: failing('throttled') } }, unsafe('')],
+  ['the lock cannot be read', { record: { read: failing('throttled') } }, unsafe('')],
   ['its turn has expired', { turns: freeTurns({ check: () => fail() }) }, unsafe('')],
   [
     'the others do not list it',

@@ -76,7 +76,7 @@ export function running(version: string, changes: Partial<World> = {}, after: Re
     },
     record: {
       audit: async (entry: object) => void audited.push(entry),
-      readLock: async () => ({ holder: 'upgrade', token: world.token }),
+      lock: async () => ({ holder: 'upgrade', token: world.token }),
     },
     turns: freeTurns(),
     async readClusterView() {

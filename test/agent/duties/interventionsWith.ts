@@ -10,7 +10,7 @@ export function interventionsWith(
   given: Partly<Pick<AgentBasics, 'identity' | 'record' | 'clock' | 'log'>>,
   state: string | null = null,
 ): Pick<AgentBasics, 'pause' | 'interventions'> {
-  const empty = { readPause: async () => null, readMoves: async () => null, replaceMoves: async () => true };
+  const empty = { readPause: async () => null, moves: async () => null, replaceMoves: async () => true };
   const basics = partly<AgentBasics>({
     identity: { instanceId: 'i-1', ...given.identity },
     record: { ...empty, ...given.record },

@@ -71,7 +71,7 @@ test('only the leader keeps house, updates DNS, compares the data and reports fo
 
 test('DNS is updated although the rotation cannot be read, but only the lasting names under the lock of an upgrade', async () => {
   const { world, state, options, times } = runningDuties();
-  options.record.readRotation = () => Promise.reject(new Error('throttled'));
+  options.record.rotation = () => Promise.reject(new Error('throttled'));
   await until(5);
   world.lock = { holder: 'arn:up', purpose: 'RollingUpgrade' };
   await until(10);
@@ -130,7 +130,7 @@ test.each<[string, (duties: Duties) => unknown, number]>([
 test('the agent shows the lag of the archive, and problems of the certificates', async () => {
   const { state, options, headings } = runningDuties();
   const archive = { clusterId: 'c', gapSince: new Date(options.clock.awsMs() + 2_000).toISOString() };
-  Object.assign(options.record, { readArchive: async () => archive });
+  Object.assign(options.record, { archive: async () => archive });
   options.transport.problems = () => [{ heading: 'not renewed' }];
   await until(5);
   expect([state().archiveBehindMs, headings()]).toEqual([3_000, ['not renewed']]);
@@ -187,7 +187,7 @@ test.each([
 
 test('a member of a cluster that was not adopted reads the adoption once', async () => {
   const { options } = runningDuties();
-  const readAdoption = jest.spyOn(options.record, 'readAdoption');
+  const readAdoption = jest.spyOn(options.record, 'adoption');
   await until(30);
   expect(readAdoption).toHaveBeenCalledTimes(1);
 });

@@ -84,10 +84,10 @@ export function surroundings(facts: Facts) {
   const context = contextWith({
     identity: { region, homeRegion: region, cluster: 'etcd', instanceId: 'i-00000001' },
     record: {
-      readSettings: async () => ({ groupName: 'group', regions: [] }),
+      settings: async () => ({ groupName: 'group', regions: [] }),
       relievedMembers: async () => [],
       readPresence: async () => null,
-      readData: async () => null,
+      data: async () => null,
       isLeaving: async () => false,
       readStarted: async (name: string) => (claims.includes(name) ? { claim: 'x', zone: `${region}a` } : null),
       ...facts.record,

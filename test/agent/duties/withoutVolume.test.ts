@@ -55,7 +55,7 @@ test.each(faults)('etcd is held while its volume %s, and then tries its data aga
     disk,
     reports,
     notes: { progress: () => null },
-    record: { readLock },
+    record: { lock: readLock },
   };
   const guard = createStartGuard(contextWith({ ...parts, readClusterView }), partly({ readLog: () => null }));
   const command = { binary: '/etcd', dataDir: '/data', arguments: [] };

@@ -23,7 +23,7 @@ export function createHashAnswering(
   function hashUntilReplaced({ at, revision }: HashRequest, timeoutMs: number): Promise<HashOutcome> {
     const replaced = new AbortController();
     async function checkRequest(): Promise<void> {
-      const newest = await context.record.readHashRequest().catch(fallBackTo(null));
+      const newest = await context.record.read('hash-request').catch(fallBackTo(null));
       if (newest !== null && newest.at > at) replaced.abort();
     }
     const task = { database: getDatabasePath(context.layout.dataDir), revision };
@@ -31,7 +31,7 @@ export function createHashAnswering(
   }
   let answeredAt: string | null = null;
   return async () => {
-    const request = await context.record.readHashRequest();
+    const request = await context.record.read('hash-request');
     if (request === null || request.at === answeredAt) return;
     const ofFile: ComputeHash = (_, timeoutMs) => hashUntilReplaced(request, timeoutMs);
     await answerRequest(context, request, request.byEtcd ? hashByEtcd : ofFile);

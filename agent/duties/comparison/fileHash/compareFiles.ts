@@ -20,7 +20,7 @@ import {
 import { getTimeoutMs, type HashAccess, type HashLimits, requestEtcdHash, requestHashes } from './requestHashes.ts';
 
 export interface FilesAccess extends HashAccess {
-  readonly record: HashAccess['record'] & Pick<ClusterRecord, 'readData'>;
+  readonly record: HashAccess['record'] & Pick<ClusterRecord, 'read'>;
 }
 
 type Hashes = ReadonlyMap<string, DataHash>;
@@ -56,7 +56,7 @@ export async function compareFiles(
  */
 async function isWithoutNeed({ record }: FilesAccess, { databaseBytes, deadlineMs }: HashLimits): Promise<boolean> {
   if (deadlineMs !== undefined || databaseBytes < stepAsideFromBytes) return false;
-  return ((await record.readData())?.findings ?? []).length === 0;
+  return ((await record.read('data'))?.findings ?? []).length === 0;
 }
 
 /**
@@ -71,7 +71,7 @@ async function completeByEtcd(
   spared: readonly string[] = [],
 ): Promise<DataComparison> {
   const { record, clock } = access;
-  const { findings = [], split } = (await record.readData()) ?? {};
+  const { findings = [], split } = (await record.read('data')) ?? {};
   const known = { odd: findings.map(({ memberId }) => memberId), isSplit: split !== undefined };
   const voters = plan.voters.flatMap(({ memberId, peer }) =>
     peer === null || spared.includes(memberId) ? [] : memberId,

@@ -134,8 +134,8 @@ export function createClusterView(
     const [turn, relieved, data, adoption] = await Promise.all([
       turns.state(),
       record.relievedMembers(),
-      record.readData(),
-      settings.adopt || settings.legacyNames ? record.readAdoption() : null,
+      record.read('data'),
+      settings.adopt || settings.legacyNames ? record.read('adoption') : null,
     ]);
     return { ...turn, settings, relieved, data, adoption };
   }

@@ -9,9 +9,9 @@ import type { AgentBasics } from '../basics.ts';
  * @throws Error if the record does not answer
  */
 export async function readActiveSettings(record: AgentBasics['record']): Promise<ClusterSettings | null> {
-  const settings = await record.readSettings();
+  const settings = await record.read('settings');
   if (settings === null || settings.regions.length < 2) return settings;
-  const mark = await record.readGivenUp();
+  const mark = await record.read('given-up');
   return { ...settings, regions: settings.regions.filter(({ region }) => !isGivenUp(mark, region)) };
 }
 
@@ -24,6 +24,6 @@ export async function whyRegionIsGivenUp({
   record,
 }: Pick<AgentBasics, 'identity' | 'record'>): Promise<string | null> {
   const { region, homeRegion } = identity;
-  if (region === homeRegion || !isGivenUp(await record.readGivenUp(), region)) return null;
+  if (region === homeRegion || !isGivenUp(await record.read('given-up'), region)) return null;
   return `an operator has given up ${region}, so its instances are no longer members`;
 }

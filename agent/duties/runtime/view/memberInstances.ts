@@ -33,7 +33,7 @@ export function createMemberInstances({ identity, record, instancesIn }: AgentBa
   /** The view has no such region, whether the settings still contain it or not. */
   async function isInGivenUpRegion(region: string | null, viewed: Reading['regions']): Promise<boolean> {
     if (region === null || viewed.some((one) => one.region === region)) return false;
-    return isGivenUp(await record.readGivenUp(), region);
+    return isGivenUp(await record.read('given-up'), region);
   }
 
   return async (memberId, instanceId, { regions, atMs, isFresh }, isLearner = false) => {

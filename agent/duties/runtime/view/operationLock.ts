@@ -10,7 +10,7 @@ import type { AgentBasics } from '../basics.ts';
  */
 export function readPauseReason(
   duty: Exclude<PausingDuty, InterveningDuty>,
-  record: Pick<ClusterRecord, 'readLock'>,
+  record: Pick<ClusterRecord, 'read'>,
   nowMs?: number,
 ): Promise<string | null> {
   return readLockReason(duty, record, nowMs);
@@ -26,11 +26,11 @@ export async function readInterventionPauseReason(
 
 async function readLockReason(
   duty: PausingDuty,
-  record: Pick<ClusterRecord, 'readLock'>,
+  record: Pick<ClusterRecord, 'read'>,
   nowMs?: number,
 ): Promise<string | null> {
   try {
-    return getPauseReason(duty, await record.readLock(), nowMs);
+    return getPauseReason(duty, await record.read('lock'), nowMs);
   } catch (error) {
     return `the lock cannot be read: ${describeError(error)}`;
   }

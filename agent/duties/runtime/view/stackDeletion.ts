@@ -31,7 +31,7 @@ export function createStackDeletion({
   let last = { deleted: false, untilMs: Number.NEGATIVE_INFINITY };
 
   async function isDeleted(): Promise<boolean> {
-    const settings = await record.readSettings();
+    const settings = await record.read('settings');
     if (settings === null) return false;
     for (const region of listRegions(settings, identity.region)) {
       if (getWantedCapacity(await readGroupIfExists(instancesIn(region), settings.groupName)) > 0) return false;

@@ -19,7 +19,7 @@ const recordOf = (aws: Aws) => createRecord(aws, partly({ cluster: 'etcd', table
 const functionArn = 'arn:aws:lambda:us-west-2:123456789012:function:signer';
 const recordSet = { name: 'a.zone.', type: 'A', ttlSeconds: 1, values: ['10.0.0.1'], routing: 'simple' } as const;
 const calls = {
-  read: (aws: Aws) => recordOf(aws).readLock(),
+  read: (aws: Aws) => recordOf(aws).read('lock'),
   write: (aws: Aws) => recordOf(aws).noteDuties(),
   replace: (aws: Aws) => recordOf(aws).replaceTurn(null, { token: 1 }),
   ec2: (aws: Aws) => aws.pages('ec2', 'DescribeInstances', {}),

@@ -11,7 +11,7 @@ const identity = partly<Identity>({ cluster: 'etcd', table: 'table', instanceId:
 
 test('the agent reads the lock with a consistent read, since a stale copy could report it as free', async () => {
   const call = jest.fn(async () => ({}));
-  await createRecord(awsWith(call), identity).readLock();
+  await createRecord(awsWith(call), identity).read('lock');
   expect(call.mock.calls).toMatchObject([['dynamodb', 'GetItem', { ConsistentRead: true }]]);
 });
 
@@ -87,8 +87,8 @@ test.each<[string, (record: ClusterRecord) => Promise<boolean>]>([
 test('each replacement of an item increases its token', async () => {
   const { record } = inMemory();
   for (const token of [1, 2]) {
-    await record.replaceDormant(await record.readDormant(), partly({}));
-    expect((await record.readDormant())?.token).toBe(token);
+    await record.replaceDormant(await record.read('dormant'), partly({}));
+    expect((await record.read('dormant'))?.token).toBe(token);
   }
 });
 

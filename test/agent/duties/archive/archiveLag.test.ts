@@ -78,7 +78,7 @@ test('a complete backup lowers the lag while no part is stored', async () => {
   upload.mockRejectedValue(new Error('AccessDenied'));
   await after(60_000, [put()]);
   expect(state()).toEqual([90_000, late]);
-  record.readBackup.mockResolvedValue(backupOf(old, { raftIndex: 3, at: iso(160_000) }));
+  record.backup.mockResolvedValue(backupOf(old, { raftIndex: 3, at: iso(160_000) }));
   await after(20_000, [probe]);
   expect(state()).toEqual([0]);
   await after(1_000, [put()]);
@@ -93,10 +93,10 @@ test('after a gap, no part, new leader or further gap lowers the lag, but the fi
   expect([first.ranges(), first.state()]).toEqual([['3-3'], [40_000]]);
   for (const term of [3, 2]) {
     const next = leader({ ...first.world.archive, last: { index: 3, term } });
-    next.record.readBackup.mockResolvedValue(backupOf(old));
+    next.record.backup.mockResolvedValue(backupOf(old));
     await next.after(20_000, [put(), put()]);
     expect(next.state()).toEqual([50_000]);
-    next.record.readBackup.mockResolvedValue(backupOf(next.world.archive));
+    next.record.backup.mockResolvedValue(backupOf(next.world.archive));
     await next.after(1_000);
     expect(next.state()).toEqual([0]);
   }
@@ -149,7 +149,7 @@ test('an older record does not take back what the last leader had noted', async 
 
 test('a new leader learns of a gap at once, although the last one had noted a current archive', async () => {
   const { archiver, pass, record, state } = leader({ ...old, id: 'new', gapSince: iso(80_000) });
-  record.readBackup.mockResolvedValue(backupOf(old));
+  record.backup.mockResolvedValue(backupOf(old));
   archiver.adoptCoverage(quiet);
   await archiver.measureLag(pass(1_000));
   expect(state()).toEqual([21_000]);
@@ -158,19 +158,19 @@ test('a new leader learns of a gap at once, although the last one had noted a cu
 test('a current archive is measured without a request', async () => {
   const { after, archiver, pass, record } = leader(old);
   await after(0);
-  record.readBackup.mockClear();
+  record.backup.mockClear();
   await archiver.measureLag(pass(1_000));
-  expect(record.readBackup).not.toHaveBeenCalled();
+  expect(record.backup).not.toHaveBeenCalled();
 });
 
 test('a record that hangs gets one request, and a write still becomes overdue', async () => {
   skipPauses(() => {});
   const { archiver, pass, record } = leader(old);
-  record.readArchive.mockReturnValue(new Promise(() => {}));
+  record.archive.mockReturnValue(new Promise(() => {}));
   archiver.adoptCoverage(quiet);
   for (const entries of [[put()], []]) await archiver.measureLag(pass(10_000, entries));
   expect(archiver.overdueWrite()).toMatchObject({ index: 3 });
-  expect(record.readArchive).toHaveBeenCalledTimes(1);
+  expect(record.archive).toHaveBeenCalledTimes(1);
 });
 
 test('the time as a follower does not count as a time with an unknown lag', async () => {

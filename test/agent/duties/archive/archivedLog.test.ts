@@ -107,10 +107,10 @@ test('a gap in the log begins another archive, which the same member continues w
 
 test('nothing is archived before the cluster is created', async () => {
   const { after, record, state, world } = leader();
-  record.readBootstrap.mockResolvedValue({ clusterToken: 'token' });
+  record.bootstrap.mockResolvedValue({ clusterToken: 'token' });
   await after(0, [put()]);
   expect([world.archive, state()]).toEqual([null, [null]]);
-  record.readBootstrap.mockResolvedValue(null);
+  record.bootstrap.mockResolvedValue(null);
   await after(1_000);
   expect(world.archive).not.toBeNull();
 });
@@ -175,7 +175,7 @@ test('a leader whose disk was set back to an earlier term begins one as soon as 
 test('a leader that has a gap begins no new archive if the other one has just stored the entries', async () => {
   const { after, world, record, fileAt } = leader({ ...old, last: { index: 1, term: 3 } });
   renameSync(fileAt(0), fileAt(2));
-  record.readBootstrap.mockImplementationOnce(async () => {
+  record.bootstrap.mockImplementationOnce(async () => {
     Object.assign(world, { archive: old });
     return null;
   });

@@ -54,10 +54,10 @@ function newLeader({ address, dataDir }: Pick<EtcdServer, 'address' | 'dataDir'>
     identity: { cluster: 'orders', instanceId: 'i-1' },
     layout: { dataDir, state: newFolder() },
     record: {
-      readBootstrap: async () => ({ clusterToken: 'token', createdAt: '2026-01-01T00:00:00Z' }),
-      readArchive: async () => archive,
-      readBackup: async () => backupOf(hasBackup || archive?.id === 'old' ? archive : null),
-      readSettings: async () => ({ archiveLockDays: lockDays }),
+      bootstrap: async () => ({ clusterToken: 'token', createdAt: '2026-01-01T00:00:00Z' }),
+      archive: async () => archive,
+      backup: async () => backupOf(hasBackup || archive?.id === 'old' ? archive : null),
+      settings: async () => ({ archiveLockDays: lockDays }),
       ...archiveWrites({
         get archive() {
           return archive;

@@ -35,12 +35,12 @@ export function leader(archive: object | null = null) {
   const parts: (LogPart & { key: string; lockedUntil: string })[] = [];
   const writes = archiveWrites(world);
   const record = {
-    readArchive: jest.fn(async () => world.archive),
-    readBackup: jest.fn(async () => backupOf((world.backedUp ? world.archive : archive) as ArchiveRecord | null)),
+    archive: jest.fn(async () => world.archive),
+    backup: jest.fn(async () => backupOf((world.backedUp ? world.archive : archive) as ArchiveRecord | null)),
     advanceArchive: jest.fn(writes.advanceArchive),
     beginArchive: jest.fn(writes.beginArchive),
-    readBootstrap: jest.fn(async (): Promise<object | null> => ({ clusterToken: 'token', createdAt: iso(0) })),
-    readSettings: jest.fn(async () => ({ archiveLockDays: 1 })),
+    bootstrap: jest.fn(async (): Promise<object | null> => ({ clusterToken: 'token', createdAt: iso(0) })),
+    settings: jest.fn(async () => ({ archiveLockDays: 1 })),
   };
   const upload = jest.fn(async (key, content, _metadata, _timeoutMs, lockedUntil) => {
     parts.push({ ...(decodeParts(gunzipSync(await buffer(content)))[0] as LogPart), key, lockedUntil });
@@ -52,7 +52,7 @@ export function leader(archive: object | null = null) {
   const context = contextWith({
     identity: { cluster: 'orders', instanceId: 'i-1' },
     layout: { dataDir, state: newFolder() },
-    record,
+    record: { ...record },
     upload,
     reports,
     clock: { preciseMs: () => world.nowMs, monotonicMs: () => world.nowMs },

@@ -55,14 +55,14 @@ async function follower() {
       return { bytes: 1, sha256: '' };
     },
     record: {
-      readBackup: async () => world.backup,
-      readArchive: async () => ({ id: world.archive, clusterId: 'c1', last: { index: 0 }, bytes: 0 }),
-      readBootstrap: async () => ({ clusterToken: 'token', createdAt: old.at }),
-      readBackupRequest: async () => world.request,
-      readSettings: nothing,
-      readAgreements: nothing,
-      readData: nothing,
-      readLock: nothing,
+      backup: async () => world.backup,
+      archive: async () => ({ id: world.archive, clusterId: 'c1', last: { index: 0 }, bytes: 0 }),
+      bootstrap: async () => ({ clusterToken: 'token', createdAt: old.at }),
+      'backup-request': async () => world.request,
+      settings: nothing,
+      agreements: nothing,
+      data: nothing,
+      lock: nothing,
       async replaceBackup(before, after) {
         if (world.isRecordDown) throw new Error('throttled');
         if (before?.token !== world.backup.token) return false;

@@ -41,14 +41,14 @@ async function deletion(
   const audit = jest.fn(async () => {});
   const record = {
     audit,
-    readBackup: async () => backup,
-    readBackupRequest: async () => null,
-    readArchive: async () => null,
-    readSettings: async () => null,
-    readAgreements: async () => null,
-    readData: async () => null,
-    readLock: async () => null,
-    readBootstrap: async () => ({ clusterToken: 'token', ...bootstrap }),
+    backup: async () => backup,
+    'backup-request': async () => null,
+    archive: async () => null,
+    settings: async () => null,
+    agreements: async () => null,
+    data: async () => null,
+    lock: async () => null,
+    bootstrap: async () => ({ clusterToken: 'token', ...bootstrap }),
     async replaceBackup(from: BackupRecord | null, to: object) {
       if (from?.token !== backup?.token) return false;
       backup = partly<BackupRecord>({ ...to, token: (from?.token ?? 0) + 1 });

@@ -61,10 +61,10 @@ function member(valueBytes: number) {
     supervisor,
     volume: { fault: () => null },
     record: {
-      readArchive,
-      readBootstrap: nothing,
-      readSettings: nothing,
-      readBackup: nothing,
+      archive: readArchive,
+      bootstrap: nothing,
+      settings: nothing,
+      backup: nothing,
       ...archiveWrites(world),
     },
     async upload(key, content) {

@@ -14,15 +14,15 @@ async function begins(isLeader: boolean, foreign: readonly string[], split?: Rec
     identity: { instanceId: 'i-1', address: '127.0.0.1' },
     layout: { dataDir: tmpdir(), state: tmpdir() },
     record: {
-      readBackup: async () => null,
-      readBackupRequest: async () => null,
-      readRestoreTest: async () => null,
-      readArchive: async () => null,
-      readSettings: async () => null,
-      readBootstrap: async () => ({ createdAt: '1970-01-01T00:00:00Z' }),
-      readLock: async () => null,
-      readAgreements: async () => null,
-      readData: async () => ({ findings: [], agreedVoters: [], ...(split && { split }) }),
+      backup: async () => null,
+      'backup-request': async () => null,
+      'restore-test': async () => null,
+      archive: async () => null,
+      settings: async () => null,
+      bootstrap: async () => ({ createdAt: '1970-01-01T00:00:00Z' }),
+      lock: async () => null,
+      agreements: async () => null,
+      data: async () => ({ findings: [], agreedVoters: [], ...(split && { split }) }),
       async replaceBackup() {
         begun = true;
         return false;

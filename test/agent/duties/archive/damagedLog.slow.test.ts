@@ -47,14 +47,14 @@ async function startMember(voters: number, version = latestPatch('3.5')) {
     layout,
     record: {
       audit: async () => {},
-      readArchive: nothing,
-      readBackupRequest: nothing,
-      readAgreements: nothing,
-      readData: nothing,
-      readLock: nothing,
-      readSettings: nothing,
-      readBootstrap: async () => ({ clusterToken: 'token', createdAt: '2020-01-01T00:00:00Z' }),
-      readBackup: async () => world.backup,
+      archive: nothing,
+      'backup-request': nothing,
+      agreements: nothing,
+      data: nothing,
+      lock: nothing,
+      settings: nothing,
+      bootstrap: async () => ({ clusterToken: 'token', createdAt: '2020-01-01T00:00:00Z' }),
+      backup: async () => world.backup,
       requestBackup: async () => void world.requests++,
       async replaceBackup(_before, after) {
         world.backup = partly(after);

@@ -58,13 +58,13 @@ function world() {
   const download = async (key: string) => createReadStream(fileOf(key));
   let dormant: DormantRecord | null = null;
   const record = {
-    readDormant: async () => dormant,
-    readBackup: async () => backup,
-    readData: async () => null,
-    readRecovering: async () => null,
-    readLock: async () => null,
-    readArchive: async () => archive,
-    readBootstrap: async () => ({ clusterToken: 'token' }),
+    dormant: async () => dormant,
+    backup: async () => backup,
+    data: async () => null,
+    recovering: async () => null,
+    lock: async () => null,
+    archive: async () => archive,
+    bootstrap: async () => ({ clusterToken: 'token' }),
     claimStart: async () => true,
     audit: async () => {},
     async replaceDormant(before: DormantRecord | null, after: object) {
@@ -133,7 +133,7 @@ test.each(['2.3.8', latestPatch('3.5'), newest])('with %s', async (version) => {
   expect(await dormancy.store(async () => true, true)).toBe('behind');
   await serves('127.91.0.1');
   [archive, backup] = [null, partly<BackupRecord>({ last: { archive: 'a' } })];
-  expect([dormancy.isStored(), await around.record.readDormant()]).toEqual([false, null]);
+  expect([dormancy.isStored(), await around.record.dormant()]).toEqual([false, null]);
   // Without a quorum, the revisions are raised.
   expect(await dormancy.store(async () => true, version !== latestPatch('3.5'))).toBe('stored');
   expect([dormancy.isStored(), old.supervisor.pid]).toEqual([true, null]);
@@ -144,7 +144,7 @@ test.each(['2.3.8', latestPatch('3.5'), newest])('with %s', async (version) => {
     JSON.stringify({ member: 'i-left', storedAt: '2026-01-01T00:00:09Z' }),
   );
   expect(await createDormancy(left, async () => {}).store(async () => true, true)).toBe('stored');
-  expect((await around.record.readDormant())?.data.member).toBe('i-old');
+  expect((await around.record.dormant())?.data.member).toBe('i-old');
 
   const next = instance('i-new', '127.91.0.2', around);
   if (version === latestPatch('3.5')) {
@@ -172,7 +172,7 @@ test.each(['2.3.8', latestPatch('3.5'), newest])('with %s', async (version) => {
   expect(after.clusterId).not.toBe(before.clusterId);
 
   await endResumption(next, async () => true);
-  expect(await around.record.readDormant()).toMatchObject({ token: 3, resumedAt: '2026-01-01T00:00:00.000Z' });
+  expect(await around.record.dormant()).toMatchObject({ token: 3, resumedAt: '2026-01-01T00:00:00.000Z' });
   expect(existsSync(join(next.layout.dataVolume, 'resuming.json'))).toBe(false);
   // The other members join now.
   expect(await resumption.step(first)).toBeNull();

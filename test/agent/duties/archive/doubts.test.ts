@@ -46,10 +46,10 @@ function createAgent() {
       return {};
     },
     record: {
-      readBootstrap: async () => ({ clusterToken: 'token' }),
-      readSettings: async () => ({ archiveLockDays: 1 }),
-      readBackup: async () => ({ last: world.last }),
-      readAgreements: async () => world.agreements,
+      bootstrap: async () => ({ clusterToken: 'token' }),
+      settings: async () => ({ archiveLockDays: 1 }),
+      backup: async () => ({ last: world.last }),
+      agreements: async () => world.agreements,
       async replaceAgreements(before, after) {
         spendWrite();
         if (before !== world.agreements) return false;

@@ -44,11 +44,11 @@ function member({ record, damaged, ...more }: Partly<AgentContext> & { readonly 
       layout: { dataDir: folder, state: folder },
       disk: { member: () => ({ version: '3.4.37', v2Api: true }) },
       record: {
-        readArchive: inOrder(null),
-        readBackup: inOrder(null),
-        readData: inOrder(null),
-        readDormant: inOrder(null),
-        readBootstrap: inOrder({ clusterToken: 'token' }),
+        archive: inOrder(null),
+        backup: inOrder(null),
+        data: inOrder(null),
+        dormant: inOrder(null),
+        bootstrap: inOrder({ clusterToken: 'token' }),
         replaceDormant,
         audit: call('audit'),
         ...record,
@@ -135,7 +135,7 @@ test.each<[string, object, readonly string[]]>([
   ['has resumed since the upload, it stays', { data: { member: 'i-2' }, resumedAt: '1970-01-01T00:00:01Z' }, [key]],
   ['has the data of another last member, it stays', { data: { member: 'i-2', storedAt } }, [key]],
 ])('if the record %s', async (_, before, [uploaded, ...calls]) => {
-  const { store, done } = member({ record: { readDormant: inOrder(before) } });
+  const { store, done } = member({ record: { dormant: inOrder(before) } });
   expect(await store(isLast, true)).toBe('stored');
   expect(done).toEqual(['stop etcd', `upload ${uploaded}`, ...calls]);
 });
@@ -146,7 +146,7 @@ test.each([
   ['leaves stored data whose log is as long', { lastTerm: 4, lastIndex: 7 }, 'i-2'],
 ])('a kept instance %s, and the other kept one stays unchecked', async (_, end, best) => {
   const before = { data: { member: 'i-2', key, end, unchecked: ['i-1', 'i-3'] } };
-  const { store, done, replaceDormant } = member({ record: { readDormant: inOrder(before) } });
+  const { store, done, replaceDormant } = member({ record: { dormant: inOrder(before) } });
   expect(await store(isLast, false)).toBe('stored');
   expect(done.join()).not.toMatch(/member-\d/);
   expect(replaceDormant.mock.calls).toMatchObject([[before, { data: { member: best, unchecked: ['i-3'] } }]]);
@@ -170,7 +170,7 @@ test.each([
 
 test('a kept instance whose log cannot be read stays unchecked', async () => {
   const before = { data: { member: 'i-2', end: { lastTerm: 4, lastIndex: 6 }, unchecked: ['i-1'] } };
-  const { store, replaceDormant } = member({ record: { readDormant: inOrder(before) }, damaged: true });
+  const { store, replaceDormant } = member({ record: { dormant: inOrder(before) }, damaged: true });
   await expect(store(isLast, false)).rejects.toThrow('may have later writes');
   expect(replaceDormant).not.toHaveBeenCalled();
 });
@@ -199,7 +199,7 @@ test.each<[string, string, object | null, object | undefined, boolean?]>([
 ])('the data is %s if %s', async (outcome, _, archived, last, damaged = undefined) => {
   const { store, done } = member({
     damaged,
-    record: { readArchive: inOrder(archived), readBackup: inOrder({ ...(last && { last }) }) },
+    record: { archive: inOrder(archived), backup: inOrder({ ...(last && { last }) }) },
   });
   expect(await store(isLast, false)).toBe(outcome);
   expect(done[1]).toBe(outcome === 'behind' ? 'start etcd' : `upload ${key}`);
@@ -214,14 +214,14 @@ test.each([
   ['differs', 'no majority has agreed with it', inOrder({ findings: [], split: { names: ['i-1', 'i-2'] } })],
 ])('beside a backup, the outcome is "%s" if %s', async (outcome, _, readData) => {
   const { store, replaceDormant } = member({
-    record: { readArchive: inOrder(archive(4, 7)), readBackup: inOrder({ last: { archive: 'a' } }), readData },
+    record: { archive: inOrder(archive(4, 7)), backup: inOrder({ last: { archive: 'a' } }), data: readData },
   });
   expect(await store(isLast, false)).toBe(outcome);
   expect(replaceDormant).toHaveBeenCalledTimes(Number(outcome === 'stored'));
 });
 
 test('without a backup, data that differs is stored, and the next start warns of it', async () => {
-  const { store, replaceDormant } = member({ record: { readData: findingOf('i-1') } });
+  const { store, replaceDormant } = member({ record: { data: findingOf('i-1') } });
   await store(isLast, false);
   const [, dormant] = replaceDormant.mock.calls[0] as unknown as [null, DormantRecord];
   expect(describeShortfalls(dormant)).toEqual([expect.stringContaining('wrong values')]);
@@ -231,26 +231,26 @@ test.each([
   [8, [expect.stringContaining('may be lost')]],
   [7, []],
 ])('beside an archive without a backup that ends at entry %i, the next start warns: %j', async (index, warnings) => {
-  const { store, replaceDormant } = member({ record: { readArchive: inOrder(archive(4, index)) } });
+  const { store, replaceDormant } = member({ record: { archive: inOrder(archive(4, index)) } });
   await store(isLast, false);
   const [, dormant] = replaceDormant.mock.calls[0] as unknown as [null, DormantRecord];
   expect(describeShortfalls(dormant)).toEqual(warnings);
 });
 
 test.each([
-  ['is behind the archive', { readArchive: inOrder(archive(4, 9)) }],
-  ['differs', { readData: findingOf('i-1') }],
+  ['is behind the archive', { archive: inOrder(archive(4, 9)) }],
+  ['differs', { data: findingOf('i-1') }],
 ])('a member whose data %s still compares its shorter log', async (_, record) => {
   const before = { data: { member: 'i-2', key, end: { lastTerm: 4, lastIndex: 9 }, unchecked: ['i-1'] } };
   const readBackup = inOrder({ last: { archive: 'a' } });
-  const { store, replaceDormant } = member({ record: { ...record, readBackup, readDormant: inOrder(before) } });
+  const { store, replaceDormant } = member({ record: { ...record, backup: readBackup, dormant: inOrder(before) } });
   expect(await store(isLast, false)).toBe('stored');
   expect(replaceDormant.mock.calls).toMatchObject([[before, { data: { member: 'i-2', unchecked: [] } }]]);
 });
 
 test('a member whose data differs, and whose log reaches further, leaves the choice to a recovery', async () => {
   const before = { data: { member: 'i-2', key, end: { lastTerm: 4, lastIndex: 6 }, unchecked: ['i-1'] } };
-  const { store, replaceDormant } = member({ record: { readData: findingOf('i-1'), readDormant: inOrder(before) } });
+  const { store, replaceDormant } = member({ record: { data: findingOf('i-1'), dormant: inOrder(before) } });
   expect(await store(isLast, false)).toBe('stored');
   expect(replaceDormant).not.toHaveBeenCalled();
 });

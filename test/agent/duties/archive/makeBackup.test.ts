@@ -52,15 +52,15 @@ async function follower({ status = {}, member = {}, record = {}, differs = false
     uploadData: upload,
     record: {
       audit,
-      readBackup: async () => world.backup,
-      readArchive: async () => archive,
-      readBootstrap: async () => ({ clusterToken: 'token', createdAt: ago(100) }),
-      readBackupRequest: async () => null,
-      readRestoreTest: async () => ({ state: ago(37) }),
-      readSettings: async () => null,
-      readAgreements: async () => null,
-      readData: async () => (differs ? { findings: [{ memberId: 'a' }] } : null),
-      readLock: async () => null,
+      backup: async () => world.backup,
+      archive: async () => archive,
+      bootstrap: async () => ({ clusterToken: 'token', createdAt: ago(100) }),
+      'backup-request': async () => null,
+      'restore-test': async () => ({ state: ago(37) }),
+      settings: async () => null,
+      agreements: async () => null,
+      data: async () => (differs ? { findings: [{ memberId: 'a' }] } : null),
+      lock: async () => null,
       async replaceBackup(before, next) {
         if (before?.token !== world.backup.token) return false;
         world.backup = partly({ ...next, token: before.token + 1 });
@@ -82,7 +82,7 @@ async function follower({ status = {}, member = {}, record = {}, differs = false
 
 test('a backup is the data, then its description, and then the record names it', async () => {
   const readSettings = async () => ({ archiveLockDays: 2, copyRegion: 'eu-north-1' });
-  const { backups, upload, world } = await follower({ record: { readSettings } });
+  const { backups, upload, world } = await follower({ record: { settings: readSettings } });
   await backups.round();
   const [data, description] = upload.mock.calls;
   const versions = { 'etcd-version': '3.5.36', 'cluster-version': '3.5.0' };
@@ -105,7 +105,7 @@ test('a backup is the data, then its description, and then the record names it',
 });
 
 test('a backup without an archive says so, and is not locked by default', async () => {
-  const { context, upload } = await follower({ record: { readArchive: async () => null } });
+  const { context, upload } = await follower({ record: { archive: async () => null } });
   const backup = await makeArchivedBackup(context, 1_000, Date.now);
   expect(backup).toMatchObject({ archive: 'without-log', clusterId: null, archivedBytes: 0, writes: 0 });
   expect(upload.mock.calls.map((call) => call[4])).toEqual([undefined, undefined]);
@@ -141,10 +141,10 @@ test('a backup of 2.x requests no snapshot', async () => {
   for (const [, content] of upload.mock.calls) await buffer(content);
 });
 
-const locked = { readLock: async () => ({ holder: 'arn:up' }) };
-const renewed = { ...locked, readArchive: async () => ({ ...archive, id: 'new' }) };
+const locked = { lock: async () => ({ holder: 'arn:up' }) };
+const renewed = { ...locked, archive: async () => ({ ...archive, id: 'new' }) };
 const doubted = {
-  readAgreements: async () => ({ agreedAtMs: { a: 5 }, doubtedAtMs: { a: 9 } }),
+  agreements: async () => ({ agreedAtMs: { a: 5 }, doubtedAtMs: { a: 9 } }),
   requestBackup: async () => {},
 };
 const alone = [{ id: 'a' }, { id: 'b', isLearner: true }];
@@ -154,13 +154,13 @@ test.each([
   ['sees a lock, but a new archive', { record: renewed }, true],
   ['sees a lock', { record: locked }, false],
   ['sees a lock, and the archive of an earlier cluster', { member: { clusterId: 'c2' }, record: renewed }, false],
-  ['cannot read the lock', { record: { readLock: refuse('throttled') } }, false],
+  ['cannot read the lock', { record: { lock: refuse('throttled') } }, false],
   ['sees the alarm CORRUPT', { status: { alarms: ['CORRUPT'] } }, false],
   ['has no leader', { status: { leaderId: null } }, false],
   ['is a learner', { status: { learner: true } }, false],
   ['has other data than the majority', { differs: true }, false],
   ['was found to differ by an operation', { record: doubted }, false],
-  ['belongs to a cluster that is not created yet', { record: { readBootstrap: async () => ({}) } }, false],
+  ['belongs to a cluster that is not created yet', { record: { bootstrap: async () => ({}) } }, false],
   ['loses the claim to another member', { record: { replaceBackup: async () => false } }, false],
 ])('the daily backup of a member that %s', async (_, given, made) => {
   const { backups, upload } = await follower(given);
@@ -192,8 +192,8 @@ test('the leader makes a backup that no follower makes, also if they keep claimi
 });
 
 test('the leader leaves the backup to the followers after an operation has paused it', async () => {
-  const readLock = jest.fn().mockImplementationOnce(locked.readLock).mockResolvedValue(null);
-  const { backups, upload, world } = await follower({ member: { isLeader: true }, record: { readLock } });
+  const readLock = jest.fn().mockImplementationOnce(locked.lock).mockResolvedValue(null);
+  const { backups, upload, world } = await follower({ member: { isLeader: true }, record: { lock: readLock } });
   await backups.round();
   world.nowMs += 600_000;
   await backups.round();
@@ -202,7 +202,7 @@ test('the leader leaves the backup to the followers after an operation has pause
 
 test('a requested backup is made once, also while an operation has the lock', async () => {
   let request: object | null = null;
-  const { backups, upload } = await follower({ record: { ...locked, readBackupRequest: async () => request } });
+  const { backups, upload } = await follower({ record: { ...locked, 'backup-request': async () => request } });
   await backups.round();
   expect(upload).not.toHaveBeenCalled();
   request = { at: ago(0) };
@@ -212,7 +212,10 @@ test('a requested backup is made once, also while an operation has the lock', as
 
 test('the leader reports a failed restore test, although an earlier one has just succeeded', async () => {
   const readRestoreTest = async () => ({ state: ago(1), failure: { at: ago(0), cause: 'it lacks the entry 7' } });
-  const { backups, context } = await follower({ member: { isLeader: true }, record: { ...locked, readRestoreTest } });
+  const { backups, context } = await follower({
+    member: { isLeader: true },
+    record: { ...locked, 'restore-test': readRestoreTest },
+  });
   await backups.round();
   const text = expect.stringContaining('it lacks the entry 7');
   expect(context.reports.all()).toEqual([{ text, heading: 'restore-test-failed' }]);
@@ -245,7 +248,7 @@ test('the last backup of a member in doubt is marked before it exists', async ()
 const leaderless = { leaderId: null };
 test.each([
   ['with all data makes the last backup', {}, 2, 0],
-  ['makes it without a bootstrap record', { record: { readBootstrap: async () => null } }, 2, 0],
+  ['makes it without a bootstrap record', { record: { bootstrap: async () => null } }, 2, 0],
   ['without a quorum makes it after 15 s', { status: leaderless }, 2, 15_000],
   ['whose etcd is down leaves after 15 s', { status: leaderless, etcd: { '/version': refuse('down') } }, 0, 15_000],
   ['that is a learner leaves at once', { status: { learner: true } }, 0, 0],
@@ -257,7 +260,7 @@ test.each([
 });
 
 test.each([
-  ['throttled', { readBackup: refuse('throttled') }],
+  ['throttled', { backup: refuse('throttled') }],
   ['another member is making it', { replaceBackup: async () => false }],
 ])('a member that has no last backup after a minute reports why: %s', async (why, record) => {
   const { backups } = await follower({ record });

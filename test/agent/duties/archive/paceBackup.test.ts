@@ -102,14 +102,14 @@ async function follower({
         return { bytes: 1, sha256: '' };
       },
       record: {
-        readBackup: async () => ({ token: 1, last, busyUntilMs: 0 }),
-        readArchive: async () => ({ id: 'log', clusterId: 'c1', last: { index: 0 }, bytes: 0 }),
-        readBootstrap: async () => ({ clusterToken: 'token', createdAt: last.at }),
-        readBackupRequest: async () => (isRequested ? { at: '2021-01-01T00:00:00Z' } : null),
-        readSettings: async () => null,
-        readAgreements: async () => null,
-        readData: async () => null,
-        readLock: async () => null,
+        backup: async () => ({ token: 1, last, busyUntilMs: 0 }),
+        archive: async () => ({ id: 'log', clusterId: 'c1', last: { index: 0 }, bytes: 0 }),
+        bootstrap: async () => ({ clusterToken: 'token', createdAt: last.at }),
+        'backup-request': async () => (isRequested ? { at: '2021-01-01T00:00:00Z' } : null),
+        settings: async () => null,
+        agreements: async () => null,
+        data: async () => null,
+        lock: async () => null,
         replaceBackup: async () => true,
       },
       observe: async () => ({

@@ -42,11 +42,11 @@ function instance({ data = {}, dormant = {}, region = 'eu-west-1', wanted = 3, l
   const record = {
     claimStart: jest.fn(),
     audit: jest.fn(),
-    readSettings: async () => ({ groupName: 'group' }),
-    readGivenUp: async () => null,
-    readDormant: async () => world.dormant,
-    readRecovering: jest.fn().mockResolvedValue(null),
-    readLock: async () => ({ token: 1, holder: 'arn:recover' }),
+    settings: async () => ({ groupName: 'group' }),
+    'given-up': async () => null,
+    dormant: async () => world.dormant,
+    recovering: jest.fn().mockResolvedValue(null),
+    lock: async () => ({ token: 1, holder: 'arn:recover' }),
     replaceDormant: jest.fn(async ({ token }, next) => {
       if (token === world.dormant.token) world.dormant = { ...next, token: token + 1 };
       return world.dormant.token === token + 1;
@@ -119,11 +119,11 @@ test('no instance claims data that a terminated voter has not compared', async (
 test('data in which auth cannot be turned on does not become that of a member', async () => {
   const { stepWithTls, record, disk } = instance();
   Object.assign(record, {
-    readSettings: async () => ({ auth: true }),
+    settings: async () => ({ auth: true }),
     readAuth: async () => ({ hasBeenOn: true }),
-    readBootstrap: async () => ({ members: [{ peerUrl: 'https://10.0.0.9:2380' }] }),
-    readTransport: async () => null,
-    readUpgrade: async () => null,
+    bootstrap: async () => ({ members: [{ peerUrl: 'https://10.0.0.9:2380' }] }),
+    transport: async () => null,
+    upgrade: async () => null,
   });
   expect(await stepWithTls()).toEqual({
     spec: null,
@@ -157,7 +157,7 @@ test('the data is unpacked in a private folder, with a new cluster id of 64 bits
 
 test.each<[string, (one: Instance) => unknown]>([
   ['has stored other data', ({ world }) => (world.dormant = { ...world.dormant, token: 9 })],
-  ['begins to choose other data', ({ record }) => record.readRecovering.mockResolvedValue({ token: 1, folder: 'x/' })],
+  ['begins to choose other data', ({ record }) => record.recovering.mockResolvedValue({ token: 1, folder: 'x/' })],
 ])('the data is not used if RecoverCluster %s during the download', async (_, happen) => {
   const one = instance();
   one.restore.mockImplementation(async () => void happen(one));

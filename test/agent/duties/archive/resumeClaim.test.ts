@@ -20,9 +20,9 @@ function world() {
   /** Instances with the data on their disk. */
   const loaded = new Set<string>();
   const record = {
-    readDormant: async () => dormant,
-    readRecovering: async () => recovering,
-    readLock: async () => ({ token: 1, holder: 'execution' }),
+    dormant: async () => dormant,
+    recovering: async () => recovering,
+    lock: async () => ({ token: 1, holder: 'execution' }),
     async replaceDormant(before: DormantRecord | null, after: object) {
       if (before?.token !== dormant.token) return false;
       dormant = partly<DormantRecord>({ ...after, token: before.token + 1 });

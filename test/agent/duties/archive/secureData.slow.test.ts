@@ -61,19 +61,19 @@ async function restoredData(version: string, requests: readonly Request[], hasBe
     identity: { address, cluster: 'test' },
     restore: async (_stored, member) => void (await prepareNewCluster(partly(member))),
     record: {
-      readSettings: async () => ({ auth: true, users: { shop: { read: ['/shop/'] } } }),
-      readBootstrap: async () => ({ members: [{ peerUrl: 'https://' }] }),
+      settings: async () => ({ auth: true, users: { shop: { read: ['/shop/'] } } }),
+      bootstrap: async () => ({ members: [{ peerUrl: 'https://' }] }),
       readAuth: async () => auth,
       async replaceAuth(before, next) {
         auth = partly<AuthRecord>({ ...next, token: (before?.token ?? 0) + 1 });
         return true;
       },
-      readAccess: none,
+      access: none,
       replaceAccess: async () => true,
-      readTransport: none,
-      readUpgrade: none,
-      readLock: none,
-      readDormant: none,
+      transport: none,
+      upgrade: none,
+      lock: none,
+      dormant: none,
       audit: async () => {},
     },
   });

@@ -75,7 +75,7 @@ testInGit.each(['2.0.5', '2.1.1', ...ladder])('etcd %s', async (version) => {
     const context = contextWith({
       identity: { instanceId: 'i-1', cluster: 'orders', address },
       layout: { dataDir: server.dataDir, dataVolume: folder },
-      record: { readArchive: async () => null, readBootstrap: async () => null, readSettings: async () => null },
+      record: { archive: async () => null, bootstrap: async () => null, settings: async () => null },
       async uploadData(key, content) {
         if (key.endsWith('.tar.gz')) await pipeline(content, createWriteStream(files.backup));
         return { bytes: 0, sha256: '' };

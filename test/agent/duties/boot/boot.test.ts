@@ -15,7 +15,7 @@ test.each([
 ])('an instance %s', async (_, instanceId, expected, reasons) => {
   const { record, holdMember, outcome, setAside, disk, transport } = instance(instanceId);
   holdMember();
-  record.readBootstrap.mockResolvedValue(null);
+  record.bootstrap.mockResolvedValue(null);
   expect(await outcome()).toContain(expected);
   expect([setAside(), disk.hasMember(), transport.secure.mock.calls]).toEqual([reasons, reasons.length === 0, []]);
 });
@@ -49,7 +49,7 @@ test.each<[string, (one: Instance) => unknown]>([
   [lost, ({ record }) => record.readStarted.mockResolvedValue({ claim: 'other' })],
   [
     'awaitingJoin: the bootstrap record does not name i-1',
-    ({ record }) => record.readBootstrap.mockResolvedValue({ members: [] }),
+    ({ record }) => record.bootstrap.mockResolvedValue({ members: [] }),
   ],
   [lost, ({ record }) => record.claimStart.mockResolvedValue(false)],
   [
@@ -76,7 +76,7 @@ test('a member whose log is gone does not start again with its old claim', async
 test('a member starts without the record, but not without its certificates or after its data was stored', async () => {
   const { holdMember, outcome, record, transport, layout } = instance();
   holdMember({ tls: files });
-  for (const call of Object.values(record)) call.mockRejectedValue(throttled);
+  for (const call of Object.values(record).filter((one) => 'mock' in one)) call.mockRejectedValue(throttled);
   transport.secure.mockRejectedValueOnce(throttled);
   expect(await outcome()).toContain('there are no certificates yet: throttled');
   expect(await outcome()).toBe('/releases/3.6.17/etcd');
@@ -89,28 +89,28 @@ test('a member that RecoverCluster replaces starts only after that operation has
   holdMember();
   const { recovery } = markersOnRoot(context.layout.state);
   recovery.write({ token: 4, data: partly({ key: 'k' }) });
-  record.readLock.mockResolvedValueOnce({ holder: 'arn:recover', token: 4 }).mockRejectedValueOnce(throttled);
+  record.lock.mockResolvedValueOnce({ holder: 'arn:recover', token: 4 }).mockRejectedValueOnce(throttled);
   expect(await outcome()).toBe('leaving: arn:recover has stored the data of this member and replaces it');
   expect([await outcome(), recovery.read()?.data]).toEqual([expect.stringContaining('throttled'), { key: 'k' }]);
-  record.readLock.mockResolvedValue({ holder: 'arn:other', token: 5 });
+  record.lock.mockResolvedValue({ holder: 'arn:other', token: 5 });
   expect([await outcome(), recovery.read()]).toEqual(['/releases/3.6.17/etcd', null]);
 });
 
 test('an instance joins with new certificates, and not while the cluster waits for stored data', async () => {
   const { outcome, record, transport, phases } = instance();
-  record.readBootstrap.mockResolvedValue({ ...bootstrap, createdAt: 'Monday' });
+  record.bootstrap.mockResolvedValue({ ...bootstrap, createdAt: 'Monday' });
   transport.ofNewMembers.mockResolvedValue('tls');
-  record.readDormant.mockResolvedValueOnce(null).mockResolvedValue({ data: { key: 'k' } });
+  record.dormant.mockResolvedValueOnce(null).mockResolvedValue({ data: { key: 'k' } });
   expect(await outcome()).toBe('joining: the cluster has changed: checking again');
   expect([phases[0], transport.secure.mock.calls]).toEqual([expect.stringMatching(/^joining: .*has to join$/), []]);
-  Object.assign(record, { readRecovering: async () => ({ token: 1, folder: 'other/' }) });
-  record.readLock.mockResolvedValue({ holder: 'arn:recover', token: 1 });
+  Object.assign(record, { recovering: async () => ({ token: 1, folder: 'other/' }) });
+  record.lock.mockResolvedValue({ holder: 'arn:recover', token: 1 });
   expect(await outcome()).toBe('joining: RecoverCluster chooses other data');
 });
 
 test('an instance backs off to at most 2 s while it waits, and retries an installation', async () => {
   const { outcome, record, releases, clock, phases } = instance();
-  for (let count = 0; count < 7; count++) record.readBootstrap.mockResolvedValueOnce(null);
+  for (let count = 0; count < 7; count++) record.bootstrap.mockResolvedValueOnce(null);
   releases.installed.mockReturnValue(null);
   releases.install.mockRejectedValueOnce(throttled);
   clock.sleep.mockResolvedValue(null);
@@ -126,7 +126,7 @@ test('an instance backs off to at most 2 s while it waits, and retries an instal
 
 test('the reason for waiting is logged when it changes, as an error if the instance cannot join', async () => {
   const { outcome, record, clock, log } = instance();
-  record.readBootstrap.mockImplementation(inOrder(null, null, { members: [] }));
+  record.bootstrap.mockImplementation(inOrder(null, null, { members: [] }));
   clock.sleep.mockImplementation(inOrder<null>(null, null, null, new Error('the instance waits')));
   await outcome();
   expect(log.mock.calls.map(([event, { phase }, level]) => [event, phase, level])).toEqual([
@@ -141,15 +141,15 @@ test.each([
 ])('an instance waits for an adoption %s', async (_, recorded, settings, phase) => {
   const { outcome, record, transport } = instance();
   Object.assign(transport, { trustOldCluster: inOrder(throttled) });
-  record.readBootstrap.mockResolvedValue(recorded);
-  record.readSettings.mockResolvedValue(settings);
+  record.bootstrap.mockResolvedValue(recorded);
+  record.settings.mockResolvedValue(settings);
   expect(await outcome()).toMatch(phase);
 });
 
 test('an instance that has joined notes its member, and starts the release of the cluster', async () => {
   const { outcome, record, disk, context } = instance();
-  record.readBootstrap.mockResolvedValue({ ...bootstrap, createdAt: 'Monday', adopted: true });
-  record.readAdoption.mockResolvedValue({ phase: 'joining' });
+  record.bootstrap.mockResolvedValue({ ...bootstrap, createdAt: 'Monday', adopted: true });
+  record.adoption.mockResolvedValue({ phase: 'joining' });
   disk.register({ memberId: 'id-10.0.0.1', started: false });
   const members = [knownMember('i-2'), knownMember('10.0.0.1', { name: '', healthy: false })];
   const etcd = { peers: inOrder([]), servesV2: inOrder(false) };

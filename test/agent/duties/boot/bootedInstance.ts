@@ -21,13 +21,13 @@ export function instance(instanceId = 'i-1') {
   const stub = (result: unknown = null) => jest.fn().mockResolvedValue(result);
   const parts = {
     record: {
-      readBootstrap: stub(bootstrap),
+      bootstrap: stub(bootstrap),
       readStarted: stub(),
       claimStart: stub(true),
-      readLock: stub(),
-      readDormant: stub(),
-      readSettings: stub(),
-      readAdoption: stub(),
+      lock: stub(),
+      dormant: stub(),
+      settings: stub(),
+      adoption: stub(),
     },
     transport: {
       files,

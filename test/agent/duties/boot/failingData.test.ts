@@ -43,7 +43,7 @@ function guarded(given: Record<string, unknown> = {}) {
     },
     notes: { progress: part('progress'), replaced: part('replaced'), noteReplaced },
     readClusterView: part('view', view('Abc')),
-    record: { readLock: part('lock') },
+    record: { lock: part('lock') },
     turns: {
       async take(_, work) {
         if (typeof busy === 'string') return { busy };

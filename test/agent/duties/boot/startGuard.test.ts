@@ -63,7 +63,7 @@ beforeEach(() => {
     },
     notes: { progress: () => progress, forgetMember, replaced: () => replaced, noteReplaced },
     readClusterView: async () => readClusterView(),
-    record: { readLock: async () => null },
+    record: { lock: async () => null },
     turns: freeTurns(),
     reports,
   });

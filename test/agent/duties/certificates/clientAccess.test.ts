@@ -24,7 +24,7 @@ beforeEach(() => {
 /** @param revocations null: the table does not answer */
 function startAgent(revocations: readonly object[] | null) {
   const readRevocations = async () => revocations ?? Promise.reject(new Error('no answer'));
-  const record = { readAccess: async () => null, readRevocations };
+  const record = { access: async () => null, readRevocations };
   return createClientAccess(contextWith({ layout, record, volume: { use: (work: () => unknown) => work() } }));
 }
 

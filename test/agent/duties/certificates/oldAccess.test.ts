@@ -5,7 +5,7 @@ import type { AdoptionPhase } from '#model/record/adoption.ts';
 import { createOldAccess } from '../../../../agent/duties/certificates/oldAccess.ts';
 import { forAll } from '../../../forAll.ts';
 import { createOpenssl } from '../../../openssl.ts';
-import { partly } from '../../../partly.ts';
+import { withRead } from '../../../partly.ts';
 import { startEtcdStub } from '../../etcdStub.ts';
 import { awsAnswering } from '../context.ts';
 
@@ -34,7 +34,7 @@ function access(secret: object, { settings = { adopt: { secretArn: 'arn' } }, ph
   );
   return createOldAccess(
     aws,
-    partly({ readSettings: async () => settings, readAdoption: async () => (phase ? { phase } : null) }),
+    withRead({ settings: async () => settings, adoption: async () => (phase ? { phase } : null) }),
     (...line) => void logged.push(line),
   );
 }

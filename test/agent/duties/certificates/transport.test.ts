@@ -62,9 +62,9 @@ function agent(serves: keyof typeof specs, item: object | null = null, version =
     problems: () => [{ text: 'not renewed' }],
   };
   const record = {
-    readTransport: jest.fn(async () => item),
-    readBootstrap: jest.fn(async (): Promise<object | null> => ({ members: [{ peerUrl: 'https://10.0.0.1:2380' }] })),
-    readSettings: jest.fn(async (): Promise<object> => ({ cluster: 'etcd', hostedZone: { name: 'zone.internal' } })),
+    transport: jest.fn(async () => item),
+    bootstrap: jest.fn(async (): Promise<object | null> => ({ members: [{ peerUrl: 'https://10.0.0.1:2380' }] })),
+    settings: jest.fn(async (): Promise<object> => ({ cluster: 'etcd', hostedZone: { name: 'zone.internal' } })),
   };
   const disk = { member: () => specs[serves] && { version, ...specs[serves] } };
   const state = newFolder();
@@ -117,7 +117,7 @@ test('clients follow the cluster, and the member its own disk; each is the fallb
   expect([await member.transport.ofNewMembers(), await none.transport.ofNewMembers()]).toEqual(['both', 'tls']);
   await none.transport.refresh();
   expect(known()).toEqual(['both', 'plain', 'tls', 'tls']);
-  expect([member, none].map(({ record }) => record.readBootstrap.mock.calls.length)).toEqual([0, 1]);
+  expect([member, none].map(({ record }) => record.bootstrap.mock.calls.length)).toEqual([0, 1]);
 });
 
 test.each([
@@ -149,7 +149,7 @@ test('certificates of a wanted authority are requested only if needed, and those
 test('certificates are renewed for the domain of the cluster, also if the record does not answer', async () => {
   const { transport, certificates, record } = agent('tls');
   await transport.renew();
-  record.readSettings.mockRejectedValue(new Error('throttled'));
+  record.settings.mockRejectedValue(new Error('throttled'));
   certificates.ensure.mockResolvedValue(true);
   await transport.renew();
   expect([certificates.ensure.mock.calls, await schemes()]).toEqual([
@@ -228,8 +228,8 @@ test.each<[string, string, object | null, object | null, string]>([
   ['the first members, not the old cluster', 'https', null, { members: [] }, 'http'],
 ])('with the setting adopt, calls follow %s', async (_, scheme, item, born, expected) => {
   const { transport, record, certificates } = agent('none', item, '3.5.36', async () => oldCa);
-  record.readBootstrap.mockResolvedValue(born);
-  record.readSettings.mockResolvedValue({ adopt: { endpoints: [`${scheme}://old:2379`] } });
+  record.bootstrap.mockResolvedValue(born);
+  record.settings.mockResolvedValue({ adopt: { endpoints: [`${scheme}://old:2379`] } });
   await transport.trustOldCluster();
   const requested = expected === 'https' ? [[undefined, oldCa]] : [];
   expect([await schemes(), certificates.ensure.mock.calls]).toEqual([expected, requested]);
@@ -239,7 +239,7 @@ test('a renewal names the load balancer and the old CA, and continues if the old
   const trust = jest.fn().mockResolvedValueOnce(oldCa).mockRejectedValue(new Error('denied'));
   const { transport, record, certificates } = agent('tls', null, '3.5.36', trust);
   const hostedZone = { name: 'zone.internal' };
-  record.readSettings.mockResolvedValue({ cluster: 'etcd', hostedZone, loadBalancer: { dnsName: 'nlb.aws' } });
+  record.settings.mockResolvedValue({ cluster: 'etcd', hostedZone, loadBalancer: { dnsName: 'nlb.aws' } });
   for (const _ of [1, 2]) await transport.renew();
   const names = [...lastingNames('etcd.zone.internal'), 'nlb.aws'];
   expect(certificates.ensure.mock.calls).toEqual([

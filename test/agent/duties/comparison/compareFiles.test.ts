@@ -68,8 +68,8 @@ async function compared(third: Third, { later, known, ofOther, isRoutine, haveAg
     },
     readClusterView: async () => partly({ state: { ...state, ...later } }),
     record: {
-      readData: async () => known ?? null,
-      readComparison: async () => claim ?? ofOther?.(nowMs) ?? null,
+      data: async () => known ?? null,
+      comparison: async () => claim ?? ofOther?.(nowMs) ?? null,
       async replaceComparison(_, after) {
         claim = partly(after);
         return true;

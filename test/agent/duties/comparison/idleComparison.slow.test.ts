@@ -86,7 +86,7 @@ describe.each(
         layout: { dataDir },
         observe: async () => ({ member: { id: `${n}` }, status: { learner: false } }),
         record: {
-          readHashRequest: async () => request,
+          'hash-request': async () => request,
           writeHash: async (answer) => void answers.set(`i-${n}`, partly(answer)),
         },
       });
@@ -103,7 +103,7 @@ describe.each(
         async writeHashRequest(written) {
           request = partly(written);
         },
-        readData: async () => null,
+        data: async () => null,
         readHash: async (name) => answers.get(name) ?? null,
       },
     });

@@ -80,7 +80,7 @@ const readClusterView = async (): Promise<ClusterView> => {
 
 const record = {
   ...forgetfulAgreements,
-  readData: async () => ({
+  data: async () => ({
     cluster: '',
     item: 'data' as const,
     findings: world.findings,
@@ -105,7 +105,7 @@ describe('the agent of the leader', () => {
     const clock = { monotonicMs: () => world.nowMs, preciseMs: () => world.nowMs };
     files = { begunAtMs: [], takeMs: 0 };
     ofEarlierLeader = null;
-    const shared = { ...record, readComparison: async () => ofEarlierLeader };
+    const shared = { ...record, comparison: async () => ofEarlierLeader };
     watch = createDataWatch(contextWith({ record: shared, readClusterView, reports, clock }), compare, async () => {
       files.begunAtMs.push(world.nowMs);
       world.nowMs += files.takeMs;
@@ -240,14 +240,14 @@ describe('the agent of the member that differs', () => {
       identity: { instanceId: 'i-c', address: '10.0.0.2' },
       record: {
         ...record,
-        readLock: async () => ({
+        lock: async () => ({
           cluster: '',
           item: 'lock',
           token: 1,
           purpose: 'RollingUpgrade',
           ...(world.lockHolder && { holder: world.lockHolder }),
         }),
-        readDataReplacement: async () => ({
+        'data-replacement': async () => ({
           cluster: '',
           item: 'data-replacement',
           memberId: 'x',

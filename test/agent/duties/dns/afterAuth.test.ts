@@ -6,7 +6,7 @@ import { contextWith } from '../context.ts';
 
 function cluster({ settings = { auth: true } as object, bootstrap = { withAuth: true } as object } = {}) {
   const readAuth = jest.fn().mockResolvedValue(null);
-  const record = { readSettings: async () => settings, readBootstrap: async () => bootstrap, readAuth };
+  const record = { settings: async () => settings, bootstrap: async () => bootstrap, readAuth };
   const dns = withWaitForAuth(
     partly<Dns>({ reconcile: async () => ({ verdict: 'changed' }) }),
     contextWith({ record }),

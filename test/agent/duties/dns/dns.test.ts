@@ -69,7 +69,7 @@ const dnsOf = (cluster: string, audit: ClusterRecord['audit'] = async () => {}) 
     contextWith({
       identity: { cluster },
       aws: aws(),
-      record: { audit, readNames: async () => null, writeNames: async () => {} },
+      record: { audit, names: async () => null, writeNames: async () => {} },
       log: (event) => void logged.push(event),
       clock: { monotonicMs: () => now },
     }),

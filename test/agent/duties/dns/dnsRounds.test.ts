@@ -29,7 +29,7 @@ function zone() {
     contextWith({
       identity: { cluster: 'etcd' },
       aws: awsAnswering(route53),
-      record: { audit: async () => {}, readNames, writeNames },
+      record: { audit: async () => {}, names: readNames, writeNames },
       clock: { monotonicMs: () => world.nowMs },
     }),
   );

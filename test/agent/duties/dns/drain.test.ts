@@ -172,8 +172,8 @@ test('it also waits for the names of an adopted cluster, in their own zone', asy
 test('it does not wait for names that wait for auth', async () => {
   const { drain, own } = await cluster();
   const record = {
-    readSettings: async () => ({ auth: true }),
-    readBootstrap: async () => ({ withAuth: true as const }),
+    settings: async () => ({ auth: true }),
+    bootstrap: async () => ({ withAuth: true as const }),
     readAuth: async () => null,
   };
   own.dns.reconcile = withWaitForAuth(partly({}), partly({ record })).reconcile;

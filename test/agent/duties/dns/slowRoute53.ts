@@ -61,7 +61,7 @@ export function slowRoute53(dnsDelayMs = 20_000) {
     const basics = contextWith({
       identity: { cluster: 'etcd', instanceId: nameOf(host), address: `10.0.0.${host}` },
       aws,
-      record: { audit: async () => {}, readNames: async () => null, writeNames: async () => {} },
+      record: { audit: async () => {}, names: async () => null, writeNames: async () => {} },
       readClusterView: async () => ({ state: state() }),
       log: (event, fields) => void world.logged.push({ event, ...fields }),
     });

@@ -40,7 +40,7 @@ function watched(given: object = {}) {
       transport: { trustOldCluster, present: () => {} },
       instances: { setUnhealthy },
       record: {
-        readLock: async () => world.lock,
+        lock: async () => world.lock,
         isLeaving: async (name: string) => world.noted.includes(name),
         noteLeaving: async () => world.noted.push('i-1') > 0,
         audit: async () => {},

@@ -47,8 +47,8 @@ function watchOf(instanceId: string): () => Promise<void> {
   const context = contextWith({
     identity: { instanceId },
     record: {
-      readDuties: async () => (lastAt === null ? null : { at: lastAt }),
-      readLeadership: async () => null,
+      duties: async () => (lastAt === null ? null : { at: lastAt }),
+      leadership: async () => null,
       claimTakeover: async (_, name: string) => done.push(`${name} relieved`) > 0,
       audit: async ({ what, why }) => void audited.push(`${what}: ${why}`),
     },

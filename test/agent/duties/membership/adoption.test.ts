@@ -26,7 +26,7 @@ test.each([
 
 test("under a lock, only the clients' records follow the members", async () => {
   const { context, state, done } = await mixedCluster('o1 n1', 'joining');
-  Object.assign(context.record, { readLock: async () => ({ holder: 'an upgrade' }) });
+  Object.assign(context.record, { lock: async () => ({ holder: 'an upgrade' }) });
   const reconcile = jest.spyOn(context.dns, 'reconcile');
   expect([await watchAdoption(context), done]).toEqual([state, [...noted, 'dns']]);
   expect(reconcile.mock.calls).toMatchObject([[{ paused: true }]]);
@@ -89,7 +89,7 @@ test('a member is not removed through itself', async () => {
 
 function waiting(phase: AdoptionRecord['phase'], settings: object | null, more: Partly<AgentContext> = {}) {
   const { done, call } = createTrace();
-  const record = { readAdoption: async () => ({ phase }), readSettings: async () => settings };
+  const record = { adoption: async () => ({ phase }), settings: async () => settings };
   const parts = {
     record,
     releases: { install: call('install', 'etcd') },

@@ -46,7 +46,7 @@ async function removed(...locks: readonly (LockRecord | null | Error)[]): Promis
     contextWith({
       identity: { cluster: 'etcd' },
       record: {
-        async readLock() {
+        async lock() {
           const next = rest.shift() ?? null;
           if (next instanceof Error) throw next;
           return next;
@@ -89,7 +89,7 @@ const withDead = (name: string, more = {}) =>
 function leader(views: readonly object[], lock: object | null = null, more: Partly<AgentContext> = {}) {
   const { done, call, turns } = createTrace();
   let nowMs = 0;
-  const record = { readLock: inOrder(lock), noteDuties: jest.fn(), audit: jest.fn() };
+  const record = { lock: inOrder(lock), noteDuties: jest.fn(), audit: jest.fn() };
   const { round } = createHousekeeping(
     contextWith({
       identity: { cluster: 'etcd' },
@@ -191,6 +191,6 @@ test('a completed hook is not completed again while an older answer has it waiti
 });
 
 test('a lock that allows repairs is the reason for the pause, also while no member answers', async () => {
-  const context = contextWith({ record: { readLock: inOrder(open) }, readClusterView: inOrder(noView) });
+  const context = contextWith({ record: { lock: inOrder(open) }, readClusterView: inOrder(noView) });
   expect((await createHousekeeping(context).round()).round).toMatchObject({ code: 'lockHeld' });
 });

@@ -63,9 +63,9 @@ async function joined(joining: Joining = {}) {
       own: () => {},
     },
     record: {
-      readLock: async () => locks[steps] ?? null,
-      readDormant: async () => null,
-      readBootstrap: async () => ({ etcdVersion: '2.3.8', clusterToken: 'token' }),
+      lock: async () => locks[steps] ?? null,
+      dormant: async () => null,
+      bootstrap: async () => ({ etcdVersion: '2.3.8', clusterToken: 'token' }),
       audit: async () => {},
       claimStart: async (of, claim, at) => {
         done.push('claim in record');

@@ -38,9 +38,9 @@ async function step(
     metadata: { targetLifecycleState: inOrder('InService') },
     disk: { claim: () => 'claim', registration: () => null, register, own: call('own'), ...disk },
     record: {
-      readLock: inOrder(null),
-      readDormant: inOrder(null),
-      readBootstrap: inOrder(null),
+      lock: inOrder(null),
+      dormant: inOrder(null),
+      bootstrap: inOrder(null),
       claimStart: inOrder(true),
       audit,
       ...record,
@@ -111,7 +111,7 @@ test.each<[string, object, string]>([
 });
 
 test('nothing changes if an operation takes the lock while the release is installed', async () => {
-  const record = { readLock: inOrder(null, { holder: 'upgrade', purpose: 'RollingUpgrade', token: 1 }) };
+  const record = { lock: inOrder(null, { holder: 'upgrade', purpose: 'RollingUpgrade', token: 1 }) };
   const { done, end } = await step([viewOf(two)], { record });
   expect([done.slice(2), end]).toEqual([['unchanged'], expect.stringContaining('holds the lock')]);
 });
@@ -122,7 +122,7 @@ test.each([
   ['that instance joins after the measurement', 'other', { allowsJoining: true }, true],
 ])('during a migration, %s', async (_, homeRegion, allowances, isAdded) => {
   const lock = { holder: 'a migration', token: 1, allowsRepairs: true, ...allowances };
-  const more = { identity: { ...identity, homeRegion }, record: { readLock: inOrder(lock) } };
+  const more = { identity: { ...identity, homeRegion }, record: { lock: inOrder(lock) } };
   const { end } = await step([viewOf(two)], more);
   expect(end).toContain(isAdded ? 'added as a learner' : 'holds the lock');
 });
@@ -165,15 +165,15 @@ test.each([
 ])(
   'without learners, i-1 gets a second voter only if it has restarted the cluster: %s has',
   async (instanceId, isAdded) => {
-    const record = { readDormant: inOrder({ resumedAt: 'then', claim: { instanceId } }) };
+    const record = { dormant: inOrder({ resumedAt: 'then', claim: { instanceId } }) };
     const { done } = await step([viewOf(sole, { version: '3.3.27' })], { record });
     expect(done.includes('register')).toBe(isAdded);
   },
 );
 
 test.each<[string, Given]>([
-  ['the lock', { record: { readLock: inOrder<null>(null, new Error('no answer')) } }],
-  ['the dormant data', { record: { readDormant: inOrder<never>(new Error('no answer')) } }],
+  ['the lock', { record: { lock: inOrder<null>(null, new Error('no answer')) } }],
+  ['the dormant data', { record: { dormant: inOrder<never>(new Error('no answer')) } }],
   ['its lifecycle state', { metadata: { targetLifecycleState: inOrder<never>(new Error('no answer')) } }],
   ['its claim', { record: { claimStart: inOrder<never>(new Error('no answer')) } }],
 ])('an instance is not added if a request for %s fails', async (_, more) => {
@@ -211,13 +211,8 @@ test.each([
 });
 
 test.each<[string, object, Given, string | null]>([
-  ['the cluster is dormant', viewOf(two), { record: { readDormant: inOrder<object>({}) } }, null],
-  [
-    'the lock cannot be read',
-    viewOf(two),
-    { record: { readLock: inOrder<never>(new Error('throttled')) } },
-    'throttled',
-  ],
+  ['the cluster is dormant', viewOf(two), { record: { dormant: inOrder<object>({}) } }, null],
+  ['the lock cannot be read', viewOf(two), { record: { lock: inOrder<never>(new Error('throttled')) } }, 'throttled'],
   ['the release cannot be installed', viewOf(two), { install: inOrder<never>(new Error('no release')) }, 'no release'],
   ['another agent has the turn', viewOf(two), { turns: busyTurns, install: async () => {} }, 'i-9 has the turn'],
   ['no member answers', noView, {}, 'no member answers'],
@@ -225,7 +220,7 @@ test.each<[string, object, Given, string | null]>([
   [
     'an operation holds the lock',
     viewOf(two),
-    { record: { readLock: inOrder({ holder: 'arn:up', purpose: 'RollingUpgrade' }) } },
+    { record: { lock: inOrder({ holder: 'arn:up', purpose: 'RollingUpgrade' }) } },
     'arn:up holds the lock (RollingUpgrade): no instance joins until it is released',
   ],
   ['the region is full', full, {}, 'r has 3 members, but the desired capacity is 3: one has to leave first'],
@@ -257,7 +252,7 @@ describe('a registered member', () => {
 
   test('starts with all peer URLs, and with foreign members under their id, even if they have not started', async () => {
     const foreign = unstarted('old', { foreign: true, peerUrls: ['http://a:2380', 'http://b:2380'] });
-    const record = { readBootstrap: inOrder({ clusterToken: 'token', etcdVersion: '3.5.36' }) };
+    const record = { bootstrap: inOrder({ clusterToken: 'token', etcdVersion: '3.5.36' }) };
     const more = { disk, record, mode: 'both' } as const;
     const { end, done, registered } = await step([viewOf([...two, foreign, own])], more);
     expect(end).toMatchObject({ name: 'i-5', clusterToken: 'token', clusterState: 'existing', tls: files });
@@ -323,7 +318,7 @@ describe('a registered member', () => {
     ['starts with the old release once the lock is free', {}, '3.5.36'],
   ])('%s', async (_, lock, version) => {
     const joinAs = { version: '3.6.5', snapshotCount: 0, v2Api: false };
-    const record = { readLock: inOrder({ token: 1, ...lock, allowsJoining: true, joinAs }) };
+    const record = { lock: inOrder({ token: 1, ...lock, allowsJoining: true, joinAs }) };
     expect(await step([view], { disk, record })).toMatchObject({
       done: [`install ${version}`, 'register'],
       end: { version },
@@ -336,7 +331,7 @@ describe('the second voter of a restarted cluster, which has no quorum,', () => 
   const second = (members: readonly object[] | null, by = 'i-1', instance: object | null = { address: 'first' }) =>
     step([noView], {
       record: {
-        readDormant: inOrder({ resumedAt: 'then', claim: { instanceId: by } }),
+        dormant: inOrder({ resumedAt: 'then', claim: { instanceId: by } }),
         readStarted: inOrder({ zone: 'eu-west-1a' }),
       },
       instancesIn: (region: string) => ({ byId: inOrder(region === 'eu-west-1' ? instance : null) }),
@@ -355,7 +350,7 @@ describe('the second voter of a restarted cluster, which has no quorum,', () => 
   test('waits until EC2 knows the first one, and then no longer needs EC2', async () => {
     const byId = inOrder<object | null>(null, { address: 'first' }, new Error('throttled'));
     const { end } = await step([noView], {
-      record: { readDormant: inOrder({ resumedAt: 'then', claim: { instanceId: 'i-1' } }), readStarted: inOrder(null) },
+      record: { dormant: inOrder({ resumedAt: 'then', claim: { instanceId: 'i-1' } }), readStarted: inOrder(null) },
       instancesIn: () => ({ byId }),
       etcd: { peers: inOrder([], [{ version: '3.3.27', list: { members: [first, own] } }]) },
       clock: { sleep: async () => {} },

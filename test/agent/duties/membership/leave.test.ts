@@ -31,9 +31,9 @@ const last = { ...silent, unwanted: true, last: true };
 /** Members whose agents note that they are leaving. */
 let leavers: readonly string[] = names;
 const record = {
-  readSettings: async () => ({ groupName: 'g', regions: [] }),
-  readDormant: async () => null,
-  readBootstrap: async () => ({ createdAt: 'then' }),
+  settings: async () => ({ groupName: 'g', regions: [] }),
+  dormant: async () => null,
+  bootstrap: async () => ({ createdAt: 'then' }),
   audit: async () => {},
   noteLeaving: async () => true,
   readLog: async () => null as LogEndRecord | null,
@@ -151,7 +151,7 @@ describe('when the stack is deleted', () => {
   });
 
   test('a cluster that was never created leaves at once, without a backup that would keep its bucket', async () => {
-    const neverCreated = { ...record, readBootstrap: async () => ({}) };
+    const neverCreated = { ...record, bootstrap: async () => ({}) };
     expect(await leave({ isDeleted, readClusterView: off, record: neverCreated })).toEqual(['stop etcd', 'let go']);
   });
 });
@@ -330,12 +330,12 @@ test('data that RecoverCluster has stored is not stored again', async () => {
   const layout = { state: newFolder() };
   markersOnRoot(layout.state).recovery.write({ token: 4, data: {} as StoredMemberData });
   const readLock = async () => ({ token: 4, holder: 'RecoverCluster' });
-  expect(await leave({ layout, record: { ...record, readLock } })).toEqual(['stop etcd', 'let go']);
+  expect(await leave({ layout, record: { ...record, lock: readLock } })).toEqual(['stop etcd', 'let go']);
 });
 
 test('data that another member has superseded is not stored', async () => {
   const stored = { data: { member: 'i-2' }, claim: { instanceId: 'i-3' } };
-  const superseded = { ...record, readDormant: async () => stored };
+  const superseded = { ...record, dormant: async () => stored };
   expect(await leave({ record: superseded, readClusterView: async () => last })).toEqual(['stop etcd', 'let go']);
 });
 

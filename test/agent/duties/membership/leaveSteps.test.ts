@@ -81,8 +81,8 @@ async function leaving(views: readonly object[], { drain, ...more }: Given = {},
       ...more.instances,
     },
     record: {
-      readBootstrap: inOrder({ createdAt: 'then' }),
-      readDormant: inOrder(null),
+      bootstrap: inOrder({ createdAt: 'then' }),
+      dormant: inOrder(null),
       readLog: inOrder(null),
       isLeaving: inOrder(true),
       audit: jest.fn(),
@@ -191,12 +191,7 @@ test.each<[string, object, Given, string]>([
   ['the quorum needs it', fragile, { drain: drainingFor(0) }, 'leaving would lose the quorum'],
   ['its successor can join first', viewOf(three.slice(0, 2)), {}, 'only 1 of 3 members would remain'],
   ['another agent has the turn', follows, { turns: busyTurns }, 'i-9 has the turn'],
-  [
-    'the record does not answer',
-    follows,
-    { record: { readDormant: inOrder<never>(new Error('throttled')) } },
-    'throttled',
-  ],
+  ['the record does not answer', follows, { record: { dormant: inOrder<never>(new Error('throttled')) } }, 'throttled'],
 ])('a member stays if %s', async (_, view, more, reason) => {
   const { done, reasons } = await leaving([view], more, 0);
   expect([done, reasons]).toEqual([[], [expect.stringContaining(reason)]]);
@@ -220,7 +215,7 @@ test('a member that waits notes every 20 s that it is leaving, and renews the ho
 const disk = (registration: object | null, claim: string | null, hasMember = false) => ({
   disk: { hasMember: () => hasMember, registration: () => registration, claim: () => claim },
 });
-const claimed = { record: { readDormant: inOrder({ data: {}, claim: { instanceId: 'i-1' } }) } };
+const claimed = { record: { dormant: inOrder({ data: {}, claim: { instanceId: 'i-1' } }) } };
 const unwanted = { regions: [{ region: 'r', wanted: 0 }] };
 const renamed = viewOf([knownMember('i-1', { name: '' }), ...three.slice(1)], { leaderId: 'id-i-3' });
 const foreign = viewOf([knownMember('i-1', { foreign: true }), ...three.slice(1)]);

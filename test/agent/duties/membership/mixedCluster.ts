@@ -67,8 +67,8 @@ export async function mixedCluster(names: string, phase: string, old: object = {
     readClusterView,
     receivedAtMs: 1_000_000,
     record: {
-      readLock: async () => ({ holder: 'AdoptCluster', token: 1, allowsJoining: true }),
-      readAdoption: async () => adoption,
+      lock: async () => ({ holder: 'AdoptCluster', token: 1, allowsJoining: true }),
+      adoption: async () => adoption,
       audit: async (entry: object) => void audited.push(entry),
     },
     dns: { reconcile: call('dns'), reconcileOldNames: call('old names') },

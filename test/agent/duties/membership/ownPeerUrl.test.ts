@@ -32,7 +32,7 @@ function agent({ listed = 'http://10.0.0.1:2380', tls = false, lock, silent = fa
   const context = contextWith({
     identity: { instanceId: 'i-1', address: '10.0.0.1' },
     disk: { member: () => spec },
-    record: { readLock: async () => (lock === undefined ? null : { holder: lock }), audit: async () => undefined },
+    record: { lock: async () => (lock === undefined ? null : { holder: lock }), audit: async () => undefined },
     turns: freeTurns(),
     readClusterView: async () => (silent ? { state: null, reason: 'no member answers' } : { state }),
     etcd: {
@@ -82,7 +82,7 @@ describe('the peer URL of a member', () => {
     ['while no member is healthy', { healthy: false }],
     ['while the member is not listed', { listed: 'http://10.0.0.9:2380' }],
     ['while the disk has no member', { more: { disk: { member: () => null } } }],
-    ['while the lock cannot be read', { more: { record: { readLock: () => Promise.reject(new Error('throttled')) } } }],
+    ['while the lock cannot be read', { more: { record: { lock: () => Promise.reject(new Error('throttled')) } } }],
     ['while another agent has the turn', { more: { turns: { take: async () => ({ busy: 'i-2 has the turn' }) } } }],
   ])('stays unchanged %s, and is checked again', async (_what, world) => {
     const { context, updates } = agent({ listed: 'https://10.0.0.1:2380', ...world });

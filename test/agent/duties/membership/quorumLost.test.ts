@@ -41,7 +41,7 @@ test.each([
   const reports = createReports();
   let noted: readonly string[] = ['i-1'];
   const watch = watcher({
-    record: { writeLog: async () => {}, readTurn: async () => ({ newMember: { instanceId: 'i-2' } }) },
+    record: { writeLog: async () => {}, membership: async () => ({ newMember: { instanceId: 'i-2' } }) },
     notes: {
       voters: () => noted,
       noteVoters(voters: readonly string[]) {

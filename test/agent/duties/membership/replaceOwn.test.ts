@@ -36,13 +36,13 @@ function cluster() {
   });
   const readData = async () => ({ findings: world.findings, agreedVoters: [] });
   const record = {
-    readData,
+    data: readData,
     writeData: jest.fn(),
-    readLock: jest.fn(),
+    lock: jest.fn(),
     audit: jest.fn(),
     claimDataReplacement: async () => true,
-    readBackup: async () => null,
-    readAgreements: async () => null,
+    backup: async () => null,
+    agreements: async () => null,
     replaceAgreements: async () => true,
   };
   const remove = (through: string) => async (id: string) => void world.removed.push(`${id} through ${through}`);
@@ -79,11 +79,7 @@ test('the member is not removed through a leader whose data also differs, and th
 });
 
 test.each<[string, (one: Cluster) => unknown, string]>([
-  [
-    'an operation takes the lock',
-    ({ record }) => record.readLock.mockReturnValue({ holder: 'arn:up' }),
-    'arn:up holds',
-  ],
+  ['an operation takes the lock', ({ record }) => record.lock.mockReturnValue({ holder: 'arn:up' }), 'arn:up holds'],
   ['the quorum is lost', (one) => one.readClusterView.mockResolvedValue({ state: null, reason: 'lost' }), ': lost'],
   ['no other member answers', ({ state }) => state.peers.splice(1), 'no other member answers'],
   ['another member has the turn', ({ take }) => take.mockResolvedValue({ busy: 'b joins' }), ': b joins'],
@@ -146,9 +142,9 @@ test.each([
 
 test('the reason why the member is not replaced is logged when it changes', async () => {
   const { round, record, log } = cluster();
-  Object.assign(record, { claimDataReplacement: () => false, readDataReplacement: async () => null });
+  Object.assign(record, { claimDataReplacement: () => false, 'data-replacement': async () => null });
   for (const _ of [1, 2]) await round('id-a');
-  record.readLock.mockReturnValue({ holder: 'arn:up', purpose: 'Upgrade' });
+  record.lock.mockReturnValue({ holder: 'arn:up', purpose: 'Upgrade' });
   await round('id-a');
   expect(log.mock.calls.map(([, { reason }]) => reason)).toEqual([
     'one member a day is replaced automatically, and another member was; terminate a to replace it now',

@@ -46,9 +46,9 @@ describe('the leader’s agent', () => {
     await resumeLeftovers(
       contextWith({
         record: {
-          readRotation: async () => begun,
-          readLock: async () => lock,
-          readSettings: async () => settings,
+          rotation: async () => begun,
+          lock: async () => lock,
+          settings: async () => settings,
           audit: async ({ what }) => void audited.push(what),
         },
         instancesIn: (region) => ({

@@ -25,7 +25,7 @@ test.each<[string, string, readonly string[], boolean, Record<string, string>?]>
       identity: { instanceId: 'i-1', address: 'i-1', region: 'far', homeRegion: 'home' },
       clock: { awsMs: () => 0 },
       record: {
-        readGivenUp: async () => ({ regions: [givenUp] }),
+        'given-up': async () => ({ regions: [givenUp] }),
         readPresence: async (name: string) => ({
           at: new Date(0).toISOString(),
           unreachable: [],

@@ -24,11 +24,11 @@ test.each<[string, LockRecord, LockRecord, LockRecord]>([
   const record = recordOf('etcd');
   const audit = jest.fn(async () => {});
   const context = contextWith({
-    record: { ...record, audit, readLock: async () => read },
+    record: { ...record, audit, lock: async () => read },
     readClusterView: async () => ({ state: null, reason: 'not needed' }),
     clock: { awsMs: () => nowMs },
   });
   await createHousekeeping(context).round();
-  expect(await record.readLock()).toEqual(expected);
+  expect(await record.read('lock')).toEqual(expected);
   expect(audit).toHaveBeenCalledTimes(expected === free ? 1 : 0);
 });

@@ -52,11 +52,11 @@ beforeEach(() => {
 const fails = () => Promise.reject(new Error('throttled'));
 const hangs = () => new Promise<never>(() => {});
 const withoutTable = (read: () => Promise<never>) => ({
-  readSettings: read,
-  readLock: read,
-  readBootstrap: read,
-  readRestoreTest: read,
-  readArchive: read,
+  settings: read,
+  lock: read,
+  bootstrap: read,
+  'restore-test': read,
+  archive: read,
   readCertifiedClients: read,
 });
 
@@ -73,7 +73,7 @@ function start({ record, ...more }: Fields & { readonly record?: object } = {}):
       layout: layoutBelow(root),
       aws,
       clock: { awsMs: () => 600_000, sleep: hangs },
-      record: { ...withoutTable(fails), readSettings: async () => ({}), ...record },
+      record: { ...withoutTable(fails), settings: async () => ({}), ...record },
       readClusterView: async () => {
         viewReads++;
         return { state: null, reason: 'no member answers a linearizable read' };
@@ -141,7 +141,7 @@ test.each([
 ])('a follower reports that auth %s', async (_, auth, status, more, value) => {
   Object.assign(description, more);
   answerRequests(() => [status, status === 400 ? 'etcdserver: user name is empty' : '{}']);
-  const record = { readSettings: async () => ({ auth }) };
+  const record = { settings: async () => ({ auth }) };
   await start({ record, disk: { member: () => ({ version: '3.5.36' }) } }).publish();
   expect(last().AuthNotEnforced).toBe(value);
 });
@@ -154,7 +154,7 @@ test('the agent creates a missing log stream', async () => {
 
 test("the leader publishes the archive's lag also without a view of the cluster", async () => {
   description = { ...description, member: { isLeader: true }, archiveBehindMs: 90_000 } as Description;
-  await start({ record: { readSettings: async () => null }, readClusterView: async () => ({ state: null }) }).publish();
+  await start({ record: { settings: async () => null }, readClusterView: async () => ({ state: null }) }).publish();
   expect(last().ArchiveBehind).toBe(90);
 });
 
@@ -247,17 +247,17 @@ test.each<[string, object, object, Fields]>([
   [
     'the last restore test and a held lock',
     { restoreTestedAt: '1970-01-01T00:09:00Z' },
-    { readLock: async () => ({ holder: 'upgrade-1' }) },
+    { lock: async () => ({ holder: 'upgrade-1' }) },
     { RestoreUntestedFor: 60, LockHeld: 1 },
   ],
   ['a name at a former member', { dns: { verdict: 'inSync', targets: [{ isStranded: true }] } }, {}, { DnsNotOurs: 1 }],
-  ['a failed restore test', {}, { readRestoreTest: async () => ({ failure: {} }) }, { RestoreTestFailed: 1 }],
+  ['a failed restore test', {}, { 'restore-test': async () => ({ failure: {} }) }, { RestoreTestFailed: 1 }],
   ['no failed restore test', {}, {}, { RestoreTestFailed: 0 }],
-  ['nothing about an unknown restore test', {}, { readRestoreTest: fails }, { RestoreTestFailed: undefined }],
+  ['nothing about an unknown restore test', {}, { 'restore-test': fails }, { RestoreTestFailed: undefined }],
   [
     'no value that is unknown',
     { housekeeping: { paused: 'the lock is held', findings } },
-    { readLock: fails, readBootstrap: fails },
+    { lock: fails, bootstrap: fails },
     { Voters: 1, DeadMembers: undefined, LockHeld: undefined, RestoreUntestedFor: undefined, NoSpaceAlarms: undefined },
   ],
 ])('the leader publishes %s for the cluster', async (_, described, reads, expected) => {
@@ -266,11 +266,11 @@ test.each<[string, object, object, Fields]>([
   const readBootstrap = async () => ({ createdAt: '1970-01-01T00:00:00Z' });
   const none = async () => null;
   const record = {
-    readSettings: none,
-    readLock: none,
-    readRestoreTest: none,
-    readArchive: none,
-    readBootstrap,
+    settings: none,
+    lock: none,
+    'restore-test': none,
+    archive: none,
+    bootstrap: readBootstrap,
     ...reads,
   };
   const readClusterView = async () => ({ state });
@@ -284,11 +284,11 @@ test('the leader publishes the alarms that its etcd reports', async () => {
   const address = await startEtcdStub(1, () => ({ errors: ['memberID:1 alarm:NOSPACE'] }));
   const readClusterView = async () => ({ state: { members: [], regions: [], peers: [], version: '3.5.36' } });
   const record = {
-    readSettings: async () => null,
-    readLock: fails,
-    readBootstrap: fails,
-    readArchive: fails,
-    readRestoreTest: fails,
+    settings: async () => null,
+    lock: fails,
+    bootstrap: fails,
+    archive: fails,
+    'restore-test': fails,
   };
   await start({ identity: { ...identity, address }, record, readClusterView }).publish();
   expect(last().NoSpaceAlarms).toBe(1);
@@ -308,7 +308,7 @@ test('a failed read of the settings adds no metric that they exclude', async () 
     .fn()
     .mockResolvedValueOnce({ onlyMetrics: ['HasLeader'] })
     .mockImplementation(fails);
-  const metrics = start({ record: { readSettings } });
+  const metrics = start({ record: { settings: readSettings } });
   for (const _ of [1, 2]) await metrics.publish();
   expect(last()).toMatchObject({ _aws: { CloudWatchMetrics: [{ Metrics: [{ Name: 'HasLeader' }] }] } });
 });
@@ -367,7 +367,7 @@ test.each([
   let hosts: readonly string[] = [];
   connected(() => hosts);
   const log = jest.fn();
-  const record = { readSettings: async () => ({ legacyNames }) };
+  const record = { settings: async () => ({ legacyNames }) };
   // The other agent's instance is newer than the last answer of EC2.
   let known = state && { instances: [] as object[] };
   async function readClusterView(need: string) {

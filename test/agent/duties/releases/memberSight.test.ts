@@ -24,9 +24,9 @@ function instance() {
       volume: { fault: () => null },
       etcd: { peers: async () => peers[sees()] },
       record: {
-        readSettings: async () => ({ agentSha256: wanted }),
-        readLock: async () => null,
-        readAgentRelease: async () => null,
+        settings: async () => ({ agentSha256: wanted }),
+        lock: async () => null,
+        agentRelease: async () => null,
         replaceAgentRelease: async () => true,
       },
     });

@@ -33,7 +33,7 @@ test('a release on trial is accepted after it has worked for two minutes without
   let works = false;
   const prove = jest.fn();
   const round = createReleaseTaking(
-    hostWith('/nowhere', { record: { readSettings: async () => null } }),
+    hostWith('/nowhere', { record: { settings: async () => null } }),
     partly({
       trial: { isOn: () => prove.mock.calls.length === 0, prove },
       running: 'new',
@@ -150,9 +150,9 @@ describe('the release of the last deployment', () => {
 
   function agent(running = 'old', folder = join(newFolder(), 'releases')) {
     const record = {
-      readSettings: jest.fn(async () => ({ agentSha256: wanted })),
-      readLock: jest.fn(async (): Promise<object | null> => null),
-      readAgentRelease: jest.fn(async (): Promise<object | null> => null),
+      settings: jest.fn(async () => ({ agentSha256: wanted })),
+      lock: jest.fn(async (): Promise<object | null> => null),
+      agentRelease: jest.fn(async (): Promise<object | null> => null),
       replaceAgentRelease: jest.fn(async (_before: unknown, _next: unknown) => true),
     };
     const download = jest.fn(async (): Promise<Readable | null> => Readable.from([Buffer.from('new')]));
@@ -185,9 +185,9 @@ describe('the release of the last deployment', () => {
 
   test('is recorded as working if a deployment returns to the running release', async () => {
     const { round, record, written } = agent();
-    record.readLock.mockResolvedValue({ holder: 'upgrade-1' });
+    record.lock.mockResolvedValue({ holder: 'upgrade-1' });
     await round(false);
-    record.readSettings.mockResolvedValue({ agentSha256: 'old' });
+    record.settings.mockResolvedValue({ agentSha256: 'old' });
     await round(false);
     expect(written()).toEqual([{ sha256: 'old', working: 'old' }]);
   });
@@ -199,8 +199,8 @@ describe('the release of the last deployment', () => {
     ['after it failed', false, null, { failedOn: 'i-2' }, [{ text: expect.stringContaining('did not start on i-2') }]],
   ])('is not taken %s', async (_, isLeaving, lock, release, problems) => {
     const { round, record, download, reports, written } = agent();
-    record.readLock.mockResolvedValue(lock);
-    record.readAgentRelease.mockResolvedValue(release && { sha256: wanted, ...release });
+    record.lock.mockResolvedValue(lock);
+    record.agentRelease.mockResolvedValue(release && { sha256: wanted, ...release });
     await round(isLeaving);
     expect([download.mock.calls, written(), reports.all()]).toMatchObject([[], [], problems]);
   });
@@ -215,7 +215,7 @@ describe('the release of the last deployment', () => {
     expect([written(), end.mock.calls]).toEqual([[], []]);
     const text = expect.stringMatching(`^the agent release ${wanted.slice(0, 12)} of .* fetched by i-1.*${message}`);
     expect(reports.all()).toEqual([{ text, heading: 'agent-release-failed' }]);
-    record.readLock.mockResolvedValue({ holder: 'upgrade-1' });
+    record.lock.mockResolvedValue({ holder: 'upgrade-1' });
     await round(false);
     expect(reports.all()).toEqual([]);
   });
@@ -234,11 +234,11 @@ describe('the release of the last deployment', () => {
 
   test('is recorded as working by an agent that runs it, which then reads the record only for the next', async () => {
     const { round, record, download, written } = agent(wanted);
-    record.readAgentRelease.mockResolvedValueOnce({ sha256: wanted, taker: 'i-2' });
+    record.agentRelease.mockResolvedValueOnce({ sha256: wanted, taker: 'i-2' });
     for (const _ of [1, 2, 3]) await round(false);
     expect(written()).toEqual([{ sha256: wanted, working: wanted }]);
-    expect(record.readAgentRelease).toHaveBeenCalledTimes(2);
-    record.readSettings.mockResolvedValue({ agentSha256: 'ab' });
+    expect(record.agentRelease).toHaveBeenCalledTimes(2);
+    record.settings.mockResolvedValue({ agentSha256: 'ab' });
     await expect(round(false)).rejects.toThrow('expected ab');
     expect(download.mock.calls).toEqual([['agent/etcd-agent-ab.cjs', expect.any(Number)]]);
   });

@@ -14,7 +14,7 @@ let nowMs: number;
 
 const clock = { monotonicMs: () => nowMs, awsMs: () => nowMs };
 const record = partly<ClusterRecord>({
-  readTurn: async () => turn,
+  read: async () => turn,
   async replaceTurn(before, after) {
     if (turn?.token !== before?.token || turn?.holder !== before?.holder) return false;
     turn = { ...after, cluster: 'c', item: 'membership' };

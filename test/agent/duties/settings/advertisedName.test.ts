@@ -44,9 +44,9 @@ function startAgent(): void {
     layout,
     clock: { monotonicMs: () => nowMs },
     record: {
-      readSettings: async () => ({ ...settings, ...(advertiseNames !== undefined && { advertiseNames }) }),
-      readTiming: async () => null,
-      readFlags: async () => null,
+      settings: async () => ({ ...settings, ...(advertiseNames !== undefined && { advertiseNames }) }),
+      timing: async () => null,
+      flags: async () => null,
     },
     readClusterView: async () => ({ state: null }),
     transport: { own: () => transport, state: () => certified && { names: certified } },

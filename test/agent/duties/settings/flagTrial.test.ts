@@ -39,10 +39,10 @@ beforeEach(() => {
 });
 
 const record = {
-  readSettings: async () => ({ quotaMiB: 64, compactionHours: 0, regions: [], flags: wanted, ...moreSettings }),
-  readTiming: async () => null,
-  readFlags: async () => item,
-  readAdoption: async () => adoption,
+  settings: async () => ({ quotaMiB: 64, compactionHours: 0, regions: [], flags: wanted, ...moreSettings }),
+  timing: async () => null,
+  flags: async () => item,
+  adoption: async () => adoption,
   async replaceFlags(before: FlagsRecord | null, after: FlagState) {
     if (before?.token !== item?.token) return false;
     item = { ...after, cluster: 'etcd', item: 'flags', token: (item?.token ?? 0) + 1 };

@@ -27,10 +27,10 @@ async function startAgent(flags: readonly string[] = [], ofPeer: object | null =
     clock: { epochMs: () => nowMs },
     memoryBytes: 2 * 1024 ** 3,
     record: {
-      readSettings: async () => ({ quotaMiB: 512, compactionHours: 0, regions: [], flags, ...settings }),
+      settings: async () => ({ quotaMiB: 512, compactionHours: 0, regions: [], flags, ...settings }),
       readPresence: async () => ofPeer,
-      readTiming: async () => null,
-      readFlags: async () => ({ proven: flags }),
+      timing: async () => null,
+      flags: async () => ({ proven: flags }),
     },
     readClusterView: async () => ({ state: ofPeer && { peers: [], members: [{ name: 'i-2' }] } }),
   });

@@ -92,7 +92,7 @@ describe('a member of three', () => {
     const context = contextWith({
       identity: { instanceId: 'i-0' },
       disk: { member: () => null },
-      record: { readLock, audit: async () => {} },
+      record: { lock: readLock, audit: async () => {} },
       clock: { awsMs: () => 0 },
       turns: freeTurns(),
       readClusterView: async () => (done.includes('restart 2') && later) || view,
@@ -184,7 +184,7 @@ describe('an only member', () => {
         },
       },
       record: {
-        readLock: async () => lock,
+        lock: async () => lock,
         async audit({ why }: { why: string }) {
           restartedFor = why;
         },
@@ -254,7 +254,7 @@ describe('an only member', () => {
       const audit = async (entry: { why: string }) => {
         why = entry.why;
       };
-      const record = { readLock: async () => null, readAdoption: async () => ({ phase }), audit };
+      const record = { lock: async () => null, adoption: async () => ({ phase }), audit };
       return restart({}, isStale, false, { record }).then(() => why);
     };
     expect([await inPhase('removing'), started]).toEqual([null, null]);

@@ -33,9 +33,9 @@ beforeEach(async () => {
     identity: { cluster: 'etcd', instanceId: 'i-1', address: '10.0.0.1' },
     layout,
     record: {
-      readSettings: async () => ({ quotaMiB, compactionHours: 0, regions: [] }),
-      readTiming: async () => null,
-      readFlags: async () => null,
+      settings: async () => ({ quotaMiB, compactionHours: 0, regions: [] }),
+      timing: async () => null,
+      flags: async () => null,
     },
     readClusterView: async () => ({
       state: answers ? { peers: peers(), members: [{ healthy: true }, { healthy: !isDown }] } : null,
@@ -138,7 +138,7 @@ test.each([
 ])('the next agent keeps the last settings if the record %s', async (_, readSettings) => {
   expect([start(), tuning.isPending(), tuning.changesElections()]).toEqual([[], false, false]);
   await tuning.refresh();
-  nextAgent({ readSettings });
+  nextAgent({ settings: readSettings });
   await tuning.refresh();
   expect([tuning.isPending(), tuning.current()?.quotaMiB, start()]).toEqual([true, 4096, [flag(4096)]]);
 });
@@ -162,22 +162,22 @@ test.each([
   start();
   const readSettings = async () => ({ quotaMiB: 8192, compactionHours: 0, regions: Array(count).fill({}) });
   const readTiming = async () => ({ heartbeatIntervalMs: 150, electionTimeoutMs: 1_500 });
-  nextAgent({ readSettings, readTiming }, {}, version);
+  nextAgent({ settings: readSettings, timing: readTiming }, {}, version);
   await tuning.refresh();
   expect([tuning.changesElections(), start().includes('--election-timeout=1500')]).toEqual([gets, gets]);
   expect(tuning.changesElections()).toBe(false);
 });
 
 test('etcd serves metrics at the address of its instance once the settings ask for them', async () => {
-  const readSettings = async () => ({ ...(await context.record.readSettings()), monitoring: { metrics: true } });
-  nextAgent({ readSettings });
+  const readSettings = async () => ({ ...(await context.record.read('settings')), monitoring: { metrics: true } });
+  nextAgent({ settings: readSettings });
   await tuning.refresh();
   expect(start()).toContain('--listen-metrics-urls=http://10.0.0.1:9379');
 });
 
 test('etcd sends traces under the names of its cluster and instance, also without metrics', async () => {
   const tracing = { address: 'collector:4317', samplesPerMillion: 5 };
-  nextAgent({ readSettings: async () => ({ ...(await context.record.readSettings()), monitoring: { tracing } }) });
+  nextAgent({ settings: async () => ({ ...(await context.record.read('settings')), monitoring: { tracing } }) });
   await tuning.refresh();
   expect(start().join(' ')).toMatch(/-address=collector:4317 .*-service-name=etcd-etcd .*-instance-id=i-1 /);
 });

@@ -50,7 +50,7 @@ async function cluster(...given: Size[]) {
     clusterId: 'c',
     leaderId: '1',
   };
-  const record = { readRevisions: async () => ({ ...world, sizes: [] }), readLock: jest.fn(), audit: jest.fn() };
+  const record = { revisions: async () => ({ ...world, sizes: [] }), lock: jest.fn(), audit: jest.fn() };
   const [readClusterView, check] = [jest.fn(async (): Promise<object> => ({ state })), jest.fn()];
   const take = jest.fn(
     async (_, work): Promise<object> => ({ busy: (await work({ check })).changed ? fail('changed') : null }),
@@ -155,7 +155,7 @@ test('the quota that a member reports counts, and the report ends with the alarm
 
 test('under a lock, a full database is defragmented only after the lease', async () => {
   const { after, record, texts } = await cluster([95, 20]);
-  record.readLock.mockResolvedValue({ holder: 'arn:up', leaseUntilMs: 3_600_000 });
+  record.lock.mockResolvedValue({ holder: 'arn:up', leaseUntilMs: 3_600_000 });
   expect([await after(0), texts()]).toEqual(['', expect.stringContaining('waits: arn:up holds the lock')]);
   expect(await after(1, { state: null })).toBe('defragment 1');
 });

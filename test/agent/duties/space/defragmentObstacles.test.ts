@@ -22,7 +22,7 @@ test.each<[string, object, object | null, boolean]>([
   const take = jest.fn(async () => ({ busy: 'another agent has the turn' }));
   const context = contextWith({
     identity: { instanceId: 'i-1', address: await startEtcdStub(1, () => '') },
-    record: { readLock: async () => lock },
+    record: { lock: async () => lock },
     turns: { take },
     backups: { isRunning: false },
     readClusterView: async () => ({ state: { members, peers: [], leaderId: 'id-i-2', version: '3.5.36', settings } }),

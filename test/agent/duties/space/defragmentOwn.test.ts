@@ -49,7 +49,7 @@ async function member(given: World = {}, whileDrained: World = {}) {
   const context = contextWith({
     identity: { instanceId: 'i-1', address },
     clock: { monotonicMs: () => world.nowMs, awsMs: () => 1e12 + world.nowMs },
-    record: { readLock: async () => world.lock, audit: async () => {} },
+    record: { lock: async () => world.lock, audit: async () => {} },
     layout: { dataVolume: '/volume' },
     turns: freeTurns(),
     backups: world,

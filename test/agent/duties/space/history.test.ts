@@ -60,7 +60,7 @@ async function cluster(settings: object = { minimumHistoryMinutes: 5 }) {
       clock: { awsMs: () => etcd.nowMs + aws.clockAheadMs, monotonicMs: () => etcd.nowMs - startedAtMs },
       tuning: { settings: () => (hasSettings ? { compactionHours: 24, ...settings } : null) },
       record: {
-        async readRevisions() {
+        async revisions() {
           aws.waitingReads++;
           await callAws().finally(() => aws.waitingReads--);
           return item;

@@ -35,7 +35,7 @@ async function request({ memberId = 'id-i-1', down = '', busyTurns = 0 } = {}) {
     clock: { monotonicMs: () => nowMs, awsMs: () => nowMs, sleep: async (ms) => (nowMs += ms) },
     supervisor: { version },
     record: {
-      readHashRequest: async () => ({
+      'hash-request': async () => ({
         at: new Date(0).toISOString(),
         revision: 9,
         timeoutMs: 0,
@@ -92,7 +92,7 @@ test('the hash of a file ends when another request replaces its own', async () =
     layout: { dataDir: '/data' },
     clock: { awsMs: () => 0 },
     record: {
-      readHashRequest: async () => ({ at: new Date(at++).toISOString(), revision: 9, timeoutMs: 300_000 }),
+      'hash-request': async () => ({ at: new Date(at++).toISOString(), revision: 9, timeoutMs: 300_000 }),
       async writeHash() {},
     },
     observe: async () => ({ member: { id: 'id-i-1' }, status: {} }),

@@ -62,13 +62,13 @@ export function agentIn(world: UsersWorld, address: string, sleep?: (ms: number)
     log: (...line: unknown[]) => void world.written.push(line),
     clock: { monotonicMs: () => world.nowMs, awsMs: () => startMs + world.nowMs, ...(sleep && { sleep }) },
     record: {
-      readSettings: () => answer('readSettings', () => world.settings),
-      readBootstrap: async () => ({ members: [{ peerUrl: 'https://' }] }),
-      readTransport: async () => world.transport,
-      readAdoption: async () => null,
-      readUpgrade: async () => null,
-      readDormant: async () => world.dormant,
-      readLock: () => answer('readLock', () => world.lock),
+      settings: () => answer('readSettings', () => world.settings),
+      bootstrap: async () => ({ members: [{ peerUrl: 'https://' }] }),
+      transport: async () => world.transport,
+      adoption: async () => null,
+      upgrade: async () => null,
+      dormant: async () => world.dormant,
+      lock: () => answer('readLock', () => world.lock),
       readAuth: () => answer('readAuth', () => world.auth),
       replaceAuth: (before: AuthRecord | null, after: AuthState) =>
         answer('replaceAuth', () => {
@@ -77,7 +77,7 @@ export function agentIn(world: UsersWorld, address: string, sleep?: (ms: number)
           world.auth = JSON.parse(JSON.stringify({ ...after, cluster: 'test', item: 'auth', token }));
           return true;
         }),
-      readAccess: () => answer('readAccess', () => world.access),
+      access: () => answer('readAccess', () => world.access),
       replaceAccess: (before: AccessRecord | null, after: AccessState) =>
         answer('replaceAccess', () => {
           if (before?.token !== world.access?.token) return false;

@@ -62,6 +62,6 @@ test('only the operation with the current fencing token holds the lock', () => {
 });
 
 test('a lock that cannot be read counts as held', async () => {
-  const record = { readLock: () => Promise.reject(new Error('no answer')) };
+  const record = { read: () => Promise.reject(new Error('no answer')) };
   expect(await readPauseReason('changeMembers', record)).toContain('cannot be read');
 });

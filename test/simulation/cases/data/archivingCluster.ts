@@ -82,11 +82,11 @@ export function archivingCluster(random: Random) {
       identity: { cluster: 'orders', instanceId: id },
       layout: { dataDir },
       record: {
-        readArchive: async () => world.archive,
+        archive: async () => world.archive,
         ...archiveWrites(world),
-        readBootstrap: async () => null,
-        readBackup: async () => null,
-        readSettings: async () => null,
+        bootstrap: async () => null,
+        backup: async () => null,
+        settings: async () => null,
       },
       async upload(key: string, content: AsyncIterable<Buffer>) {
         const [bytes, { uploads }] = [await buffer(content), world];

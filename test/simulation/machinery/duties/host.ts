@@ -162,7 +162,7 @@ export function startAgent(world: World, host: Host): void {
   // Settings that change etcd's flags change no membership. Only the time for reading them matters here.
   const tuning = {
     refresh: () =>
-      record.readSettings().then(
+      record.read('settings').then(
         () => undefined,
         () => undefined,
       ),

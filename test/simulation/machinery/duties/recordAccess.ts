@@ -1,5 +1,7 @@
 /** The cluster record as one agent reaches it. */
+
 import type { ClusterRecord } from '../../../../agent/clients/aws/record.ts';
+import { type ItemFakes, withRead } from '../../../partly.ts';
 import type { Life } from '../life.ts';
 import type { World } from '../world.ts';
 import { call } from './calls.ts';
@@ -8,23 +10,23 @@ import { cluster } from './recordStore.ts';
 export function recordFor(world: World, life: Life): ClusterRecord {
   const { store, watch } = world;
   const inDynamo = <T>(work: () => T) => call(world, life, 'dynamodb', work);
-  const record: Partial<ClusterRecord> = {
-    readBootstrap: () => inDynamo(() => store.bootstrap),
+  const record: Partial<ClusterRecord> & ItemFakes = {
+    bootstrap: () => inDynamo(() => store.bootstrap),
     readStarted: (member) => inDynamo(() => store.started.get(member) ?? null),
-    readSettings: () => inDynamo(() => store.settings),
-    readLock: () => inDynamo(() => store.lock),
-    readTurn: () => inDynamo(() => store.turn),
+    settings: () => inDynamo(() => store.settings),
+    lock: () => inDynamo(() => store.lock),
+    membership: () => inDynamo(() => store.turn),
     relievedMembers: async () => [],
     readPresence: async () => null,
     noteDuties: () => inDynamo(() => undefined),
     noteLeaving: () => inDynamo(() => true),
     isLeaving: () => inDynamo(() => false),
     // Simulated groups always want members.
-    readDormant: () => inDynamo(() => null),
-    readBackup: () => inDynamo(() => null),
-    readData: () => inDynamo(() => null),
+    dormant: () => inDynamo(() => null),
+    backup: () => inDynamo(() => null),
+    data: () => inDynamo(() => null),
     readLog: () => inDynamo(() => null),
-    readArchive: () => inDynamo(() => null),
+    archive: () => inDynamo(() => null),
     claimStart: (member, claim, zone) =>
       inDynamo(() => {
         const there = store.started.get(member);
@@ -53,5 +55,5 @@ export function recordFor(world: World, life: Life): ClusterRecord {
         store.told.add(token);
       }),
   };
-  return record as ClusterRecord;
+  return withRead(record) as ClusterRecord;
 }

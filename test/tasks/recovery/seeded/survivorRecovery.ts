@@ -78,9 +78,9 @@ async function storeAndTerminate({ name, dataDir }: Survivor, version: string): 
     disk: { hasMember: () => true, member: () => ({ version }) },
     supervisor: { version, pid: null, swap: async () => {} },
     record: {
-      readBootstrap: async () => ({ clusterToken: 'etcd' }),
-      readArchive: async () => (await item('archive')) ?? null,
-      readDormant: async () => null,
+      bootstrap: async () => ({ clusterToken: 'etcd' }),
+      archive: async () => (await item('archive')) ?? null,
+      dormant: async () => null,
       writeCopy: (copy: object) => record({ [`copy#${name}`]: copy }),
     },
     async uploadData(key: string, content: AsyncIterable<Buffer>) {

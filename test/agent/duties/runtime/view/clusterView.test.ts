@@ -177,16 +177,16 @@ describe('inconsistent responses', () => {
 });
 
 test.each<[string, Facts]>([
-  ['has not written the settings', { record: { readSettings: inOrder(null) } }],
+  ['has not written the settings', { record: { settings: inOrder(null) } }],
   ['eu-west-1 has no group', { group: inOrder<AutoScalingGroup>(new NoSuchGroup()) }],
-  ['throttled', { record: { readData: inOrder(new Error('throttled')) } }],
+  ['throttled', { record: { data: inOrder(new Error('throttled')) } }],
 ])('an unknown view names its reason, and claims nothing else: %s', async (reason, facts) => {
   expect(await surroundings(facts).readClusterView()).toEqual({ state: null, reason: expect.stringContaining(reason) });
 });
 
 test('the view marks relieved members and those whose data differs', async () => {
   const findings = [{ memberId: 'id-i-00000003' }, { memberId: 'removed' }];
-  const record = { relievedMembers: inOrder(['i-00000002']), readData: inOrder({ findings }) };
+  const record = { relievedMembers: inOrder(['i-00000002']), data: inOrder({ findings }) };
   const { members } = await surroundings({ record }).state();
   expect(members.map(({ relieved = false, differs = false }) => `${relieved} ${differs}`)).toEqual([
     'false false',

@@ -5,12 +5,12 @@ import { listed, old, ours, running, surroundings } from '../../viewedCluster.ts
 
 const adoptionIn = (phase: string) => ({ phase, old: { clusterId: 'c', members: [{ address: '10.0.9.1' }] } });
 const recordWith = (settings: object, phase = 'joining') => ({
-  readSettings: inOrder({ groupName: 'group', regions: [], ...settings }),
-  readAdoption: inOrder(adoptionIn(phase)),
+  settings: inOrder({ groupName: 'group', regions: [], ...settings }),
+  adoption: inOrder(adoptionIn(phase)),
 });
 
 test('the view has the facts of etcd, EC2 and the record', async () => {
-  const record = { readData: inOrder({ findings: [], agreedVoters: ['a'] }) };
+  const record = { data: inOrder({ findings: [], agreedVoters: ['a'] }) };
   const outside = { clusterId: 'c', addresses: ['10.0.9.1'] };
   const state = await surroundings({ record, outside }).state();
   expect(state).toMatchObject({ leaderId: 'id-i-00000001', clusterId: 'c', sinceChangeMs: 60_000, transport: 'plain' });
@@ -69,7 +69,7 @@ test('a failed read of a claim makes no member ours: an adopted one stays old, a
   const unknown = await surroundings({ members, record: { readStarted } }).readClusterView();
   expect(unknown).toMatchObject({ state: null, reason: expect.stringMatching(/old-1.*timed out/) });
   const readAdoption = inOrder({ phase: 'removing', old: { clusterId: 'c', members: [{ name: 'old-1' }] } });
-  const record = { ...recordWith({ adopt: {} }), readStarted, readAdoption };
+  const record = { ...recordWith({ adopt: {} }), readStarted, adoption: readAdoption };
   const state = await surroundings({ members, record }).state();
   expect(state.members.filter(({ foreign }) => foreign).map(({ name }) => name)).toEqual(['old-1']);
 });

@@ -27,7 +27,7 @@ function othersOf(states: Readonly<Record<string, string>>, claimed: readonly st
   const basics = contextWith({
     identity,
     record: {
-      readSettings: async () => ({ groupName: 'members', regions: [{ region: 'far' }] }),
+      settings: async () => ({ groupName: 'members', regions: [{ region: 'far' }] }),
       readStarted: async (member) => (claimed.includes(member) ? { zone: 'eu-west-1a' } : null),
       readLog: async () => null,
     },
@@ -63,7 +63,7 @@ test('a region that does not answer is reported, since it may have other members
 });
 
 test('the other members are unknown until the deployment has written the settings', async () => {
-  const basics = contextWith({ identity, record: { readSettings: async () => null } });
+  const basics = contextWith({ identity, record: { settings: async () => null } });
   const find = createOtherMembers(basics, shareRegions(basics));
   await expect(find([])).rejects.toThrow('the deployment has not written the settings of this cluster yet');
 });

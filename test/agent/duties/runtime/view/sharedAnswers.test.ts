@@ -198,7 +198,7 @@ describe('only the groups are read', () => {
 
 test('a region that a deployment adds is read at once', async () => {
   const regions: object[] = [];
-  const cluster = await idle({ record: { readSettings: async () => ({ groupName: 'group', regions }) } });
+  const cluster = await idle({ record: { settings: async () => ({ groupName: 'group', regions }) } });
   regions.push({ region: 'far' });
   expect((await cluster.state()).regions).toHaveLength(2);
 });

@@ -21,7 +21,7 @@ function detection({ groups, status, ...settings }: Facts, more: object = {}): (
   const regions = Object.keys(groups).map((region) => ({ region, members: 3 }));
   const basics = contextWith({
     identity: { region: 'eu-west-1', homeRegion: 'eu-west-1' },
-    record: { readSettings: async () => ({ groupName: 'g', regions, stackId, ...settings }) },
+    record: { settings: async () => ({ groupName: 'g', regions, stackId, ...settings }) },
     instancesIn: (region: string) => ({
       async group() {
         const desiredCapacity = groups[region] ?? null;
@@ -61,7 +61,7 @@ test.each<[string, Facts, boolean]>([
 ])('%s', async (_what, facts, expected) => expect(await detection(facts)()).toBe(expected));
 
 test('not without settings, which is no failure', async () => {
-  const record = { readSettings: async () => null };
+  const record = { settings: async () => null };
   expect(await detection({ groups: {}, status: 'DELETE_IN_PROGRESS' }, { record, log: fail })()).toBe(false);
 });
 

@@ -74,7 +74,7 @@ async function joining(record: object): Promise<Partial<Description>> {
 }
 
 test('waiting for a running operation is no problem', async () => {
-  const reported = await joining({ readLock: async () => operating.lock, readDormant: async () => null });
+  const reported = await joining({ lock: async () => operating.lock, dormant: async () => null });
   expect(headingsOf({ ...reported, reason: 'reworded' }, operating)).toEqual([]);
   expect(headingsOf({ ...reported, code: 'other' }, operating)).toEqual(['member-waiting-to-join']);
 });

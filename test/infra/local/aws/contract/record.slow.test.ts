@@ -74,8 +74,8 @@ describeTargets('the cluster record', (target) => {
   test('is empty at first', async () => {
     expect(await tasks.readItem('bootstrap')).toBeNull();
     expect(await tasks.readItem('lock')).toBeNull();
-    for (const read of [agent.readBootstrap, agent.readLock, agent.readSettings, agent.readTurn])
-      expect(await read()).toBeNull();
+    for (const item of ['bootstrap', 'lock', 'settings', 'membership'] as const)
+      expect(await agent.read(item)).toBeNull();
     expect(await agent.readStarted('i-1')).toBeNull();
   });
 
@@ -100,12 +100,12 @@ describeTargets('the cluster record', (target) => {
     expect(await tasks.writeCreatedOnce('2026-01-01T00:00:01.000Z')).toBe(false);
     expect(await tasks.writeBootstrapOnce(record)).toBe(true);
     expect(await tasks.writeBootstrapOnce({ ...record, writtenBy: 'arn:second' })).toBe(false);
-    expect(await agent.readBootstrap()).toEqual(record);
+    expect(await agent.read('bootstrap')).toEqual(record);
     expect(await tasks.writeCreatedOnce('2026-01-01T00:00:01.000Z')).toBe(true);
     expect(await tasks.writeCreatedOnce('2026-01-01T00:00:02.000Z')).toBe(false);
     const created = { ...record, createdAt: '2026-01-01T00:00:01.000Z' };
     expect(await tasks.readItem('bootstrap')).toEqual(created);
-    expect(await agent.readBootstrap()).toEqual(created);
+    expect(await agent.read('bootstrap')).toEqual(created);
   });
 
   test('has settings that each deployment overwrites', async () => {
@@ -127,7 +127,7 @@ describeTargets('the cluster record', (target) => {
     };
     await tasks.putSettings(settings);
     await tasks.putSettings({ ...settings, members: 5 });
-    expect(await agent.readSettings()).toEqual({ ...settings, members: 5 });
+    expect(await agent.read('settings')).toEqual({ ...settings, members: 5 });
   });
 
   test('allows one replacement of a member for its data per day, and lets that member retry', async () => {
@@ -135,7 +135,7 @@ describeTargets('the cluster record', (target) => {
     expect(await agent.claimDataReplacement('a1')).toBe(true);
     expect(await other.claimDataReplacement('b2')).toBe(false);
     expect(await agent.claimDataReplacement('a1')).toBe(true);
-    expect(await agent.readDataReplacement()).toMatchObject({ memberId: 'a1', name: 'i-1' });
+    expect(await agent.read('data-replacement')).toMatchObject({ memberId: 'a1', name: 'i-1' });
 
     const Key = { cluster: { S: cluster }, item: { S: 'data-replacement' } };
     const at = new Date(Date.now() - 25 * 3_600_000).toISOString();
@@ -161,10 +161,10 @@ describeTargets('the cluster record', (target) => {
     expect(await tasks.replaceLock({ ...held, token: 0 }, again)).toBe(false);
     expect(await tasks.replaceLock({ ...held, holder: 'arn:c' }, again)).toBe(false);
     expect(await tasks.replaceLock({ ...free, token: 1 }, again)).toBe(false);
-    expect(await agent.readLock()).toEqual(held);
+    expect(await agent.read('lock')).toEqual(held);
     const released: LockRecord = { ...free, token: 1 };
     expect(await tasks.replaceLock(held, released)).toBe(true);
-    expect(await agent.readLock()).toEqual(released);
+    expect(await agent.read('lock')).toEqual(released);
     expect(await tasks.replaceLock(held, again)).toBe(false);
     const racers = ['arn:x', 'arn:y', 'arn:z', 'arn:w'];
     const won = await Promise.all(racers.map((holder) => tasks.replaceLock(released, { ...free, holder, token: 2 })));
@@ -184,12 +184,12 @@ describeTargets('the cluster record', (target) => {
     const held = { holder: 'i-1', purpose: 'join', token: 1, untilMs: 5e12 };
     expect(await agent.replaceTurn(null, held)).toBe(true);
     expect(await recordOf('i-2').replaceTurn(null, { ...held, holder: 'i-2' })).toBe(false);
-    const seen = await agent.readTurn();
+    const seen = await agent.read('membership');
     expect(seen).toEqual({ cluster, item: 'membership', ...held });
     const free = { token: 1, newMember: { peerUrl: 'http://10.0.0.9:2380', instanceId: 'i-9' }, changedAtMs: 4e12 };
     expect(await agent.replaceTurn(seen, free)).toBe(true);
     expect(await agent.replaceTurn(seen, free)).toBe(false);
-    const idle = await recordOf('i-2').readTurn();
+    const idle = await recordOf('i-2').read('membership');
     expect(idle).toEqual({ cluster, item: 'membership', ...free });
     const won = await Promise.all(
       ['i-2', 'i-3', 'i-4'].map((holder) => recordOf(holder).replaceTurn(idle, { holder, token: 2 })),
