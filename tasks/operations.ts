@@ -51,9 +51,15 @@ export const operations = {
     measureRoundTrips,
     recordTiming,
   },
-  upgrade: { ...upgradeTasks, ...resumable, storeRelease, ...replacementTasks },
+  upgrade: {
+    ...upgradeTasks,
+    ...resumable,
+    storeRelease,
+    ...replacementTasks,
+    explainFailure: [...explainFailure, 'readFailedHops'],
+  },
   rotation: { ...rotationTasks, ...maintenanceTasks, ...resumable },
-  tls: { ...tlsTasks, ...underLock },
+  tls: { ...tlsTasks, ...underLock, explainFailure: [...explainFailure, 'readFailedReconfigurations'] },
   // A drill needs the permission to terminate a member, which no second role should get.
   recovery: { ...recoveryTasks, ...drillTasks, ...underLock, restoreGroup },
   adoption: { ...adoptionTasks, ...underLock, storeRelease },

@@ -1,4 +1,5 @@
 /** Tasks that several operations share. */
+import type { FaultFacts } from '#model/reports/faults.ts';
 import { lockAccess, type Permissions } from './permissions.ts';
 
 /** The event that a state sends (workflows/states/step.ts). */
@@ -22,12 +23,12 @@ export interface SharedTasks {
   /** `halting`: ARN of the execution that keeps the lock after this failure. The output then has a summary. */
   explainFailure: {
     input: { failure: Caught; halting?: string; isNested?: boolean; stateInput?: { notStored?: Caught } };
-    output: Explanation & { summary?: string; actions?: string };
+    output: Explanation & { actions?: string };
   };
   /** With `hop` and `previous`, as for `chooseMember`, the function of upgrades also chooses the next member. */
   awaitHealthyCluster: { input: LockHolder & { hop?: HopTarget; previous?: string }; output: HealthReport };
   halt: {
-    input: Explanation & { taskToken: string; redrives: number; knownRedrives: number };
+    input: { error: string; cause: string; taskToken: string; redrives: number; knownRedrives: number };
     output: { resumes: boolean };
   };
   takeLockAgain: { input: TakeLockInput & { redrives: number }; output: { token: number } };
@@ -98,9 +99,21 @@ export interface Caught {
   readonly Cause?: string | null;
 }
 
-export interface Explanation {
+/** A caught error as data. It has no code if only a sentence is known, as from an execution of 2.0. */
+export interface Failure extends FaultFacts {
   readonly error: string;
+  /** What has happened, without the ways out. */
+  readonly text: string;
+}
+
+/** The output of the state that explains a failure. Commands, the page and parent executions read it. */
+export interface Explanation extends Failure {
+  /** For the console: the text, the ways out and the runbook. */
   readonly cause: string;
+  /** Of a halt, for the console: where it has halted, and how to continue. */
+  readonly summary?: string;
+  /** Of a halt, such as `at member 2 of 3 (i-0123): its agent does not answer`. */
+  readonly finding?: string;
 }
 
 export interface TakeLockInput {

@@ -280,10 +280,9 @@ function createStates(machine: MachineScope, props: ClusterBootstrapProps) {
     explainExisting: new Pass(scope, 'Explain that nothing was changed', {
       parameters: {
         error: JsonPath.stringAt('$.explanation.error'),
-        cause: JsonPath.format(
-          'the cluster exists already, and nothing was changed. Run status, because its members were not all found healthy: {}',
-          JsonPath.stringAt('$.explanation.cause'),
-        ),
+        code: JsonPath.stringAt('$.explanation.code'),
+        text: JsonPath.format(existsAlready, JsonPath.stringAt('$.explanation.text')),
+        cause: JsonPath.format(existsAlready, JsonPath.stringAt('$.explanation.cause')),
       },
       resultPath: '$.explanation',
     }),
@@ -291,6 +290,9 @@ function createStates(machine: MachineScope, props: ClusterBootstrapProps) {
     failed: failExplained(scope, 'Bootstrap failed'),
   };
 }
+
+const existsAlready =
+  'the cluster exists already, and nothing was changed. Run status, because its members were not all found healthy: {}';
 
 function storeRelease(machine: MachineScope, state: string, version: string): LambdaInvoke {
   const store = step(machine, state, 'storeRelease', { version });

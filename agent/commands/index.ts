@@ -96,6 +96,7 @@ export function createCommands(options: CommandsOptions): CommandReceiver {
   const ledger = openLedger(join(state, 'ledger'), log);
   const fencing = createFencing(state);
   const running = new Map<string, Promise<CommandOutcome>>();
+  const failed = (error: unknown) => toOutcome(error, options.upgrade.identity.instanceId);
 
   /** @param isResumed whether an earlier agent has received it */
   function run(stored: StoredCommand, isResumed = false): Promise<CommandOutcome> {
@@ -273,9 +274,9 @@ function createFencing(state: string) {
   };
 }
 
-function failed(error: unknown): Extract<CommandOutcome, { status: 'failed' }> {
-  const isFault = error instanceof Fault;
-  const message = describeError(error);
-  const cause = isFault ? message : `the agent failed: ${message}`;
-  return { status: 'failed', fault: isFault ? error.name : 'CommandFailed', cause: shortenText(cause, mostCauseBytes) };
+function toOutcome(error: unknown, member: string): Extract<CommandOutcome, { status: 'failed' }> {
+  const fault =
+    error instanceof Fault ? error : new Fault('CommandFailed', `the agent failed: ${describeError(error)}`);
+  const cause = shortenText(fault.message, mostCauseBytes);
+  return { status: 'failed', fault: fault.name, cause, facts: { member, ...fault.facts } };
 }

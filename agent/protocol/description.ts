@@ -5,7 +5,7 @@ import type { RecentCrashes } from '#model/process/crashes.ts';
 import type { LogSize } from '#model/process/logLoad.ts';
 import type { ScopedPause } from '#model/record/pause.ts';
 import type { TransportMode } from '#model/record/start.ts';
-import type { FaultName } from '#model/reports/faults.ts';
+import type { FaultFacts, FaultName } from '#model/reports/faults.ts';
 import type { LatencyP99 } from '#model/reports/latency.ts';
 import type { DatabaseSize } from '#model/reports/metrics.ts';
 import type { AgentPhase } from '#model/reports/phase.ts';
@@ -186,7 +186,8 @@ export interface HousekeepingRound {
 /** The outcome of a command, stored in the ledger and sent with the task token. */
 export type CommandOutcome<Result = unknown> =
   | { readonly status: 'succeeded'; readonly result: Result }
-  | { readonly status: 'failed'; readonly fault: FaultName; readonly cause: string };
+  /** Agents of 2.0 send no `facts`, and end `cause` with the heading in the runbook. */
+  | { readonly status: 'failed'; readonly fault: FaultName; readonly cause: string; readonly facts?: FaultFacts };
 
 export interface LedgerEntry {
   readonly id: string;

@@ -1,6 +1,7 @@
 import {
   DescribeExecutionCommand,
   type ExecutionStatus,
+  paginateGetExecutionHistory,
   paginateListExecutions,
   SendTaskFailureCommand,
   SendTaskSuccessCommand,
@@ -48,6 +49,7 @@ export interface ExecutionEnd {
   readonly status?: ExecutionStatus | undefined;
   /** ISO 8601 */
   readonly at?: string | undefined;
+  readonly error?: string | undefined;
   readonly cause?: string | undefined;
 }
 
@@ -57,13 +59,25 @@ export interface ExecutionEnd {
  */
 export async function readEnd(executionArn: string): Promise<ExecutionEnd | null> {
   try {
-    const { status, stopDate, cause } = await client().send(new DescribeExecutionCommand({ executionArn }));
-    return status === 'RUNNING' || status === 'PENDING_REDRIVE' ? null : { status, at: stopDate?.toISOString(), cause };
+    const { status, stopDate, error, cause } = await client().send(new DescribeExecutionCommand({ executionArn }));
+    if (status === 'RUNNING' || status === 'PENDING_REDRIVE') return null;
+    return { status, at: stopDate?.toISOString(), error, cause };
   } catch (error) {
     if ((error as Error).name === 'ExecutionDoesNotExist') return {};
     if ((error as Error).name === 'InvalidArn') return null;
     throw error;
   }
+}
+
+/** Returns the input of the last state that an execution has entered, as JSON. */
+export async function readLastInput(executionArn: string): Promise<string | undefined> {
+  // The last state has a few events for each attempt.
+  const input = { executionArn, reverseOrder: true, maxResults: 20 };
+  for await (const { events = [] } of paginateGetExecutionHistory({ client: client() }, input)) {
+    const entered = events.find((event) => event.stateEnteredEventDetails);
+    if (entered !== undefined) return entered.stateEnteredEventDetails?.input;
+  }
+  return undefined;
 }
 
 /** Returns the input of an execution, and its start in epoch milliseconds. */

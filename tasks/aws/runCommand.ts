@@ -83,7 +83,9 @@ export async function runDocument(
     if (pauseMs === undefined || Date.now() + pauseMs + deliverySeconds * 1_000 > deadline) {
       const { Status = 'Pending', StatusDetails = Status, StandardErrorContent: stderr } = invocation ?? {};
       const why = stderr ? `${StatusDetails}; stderr: ${stderr.trim().slice(-500)}` : StatusDetails;
-      throw new Fault('InstanceNotReachable', `Run Command did not reach the instance ${instanceId}: ${why}`);
+      throw new Fault('InstanceNotReachable', `Run Command did not reach the instance ${instanceId}: ${why}`, {
+        member: instanceId,
+      });
     }
     await pause(pauseMs);
   }
@@ -114,14 +116,17 @@ async function readReply(
   if (reply === null) {
     const said = (invocation.StandardErrorContent ?? '').trim().slice(-500) || '(empty)';
     const absence = whyAgentIsAbsent(invocation);
-    if (absence !== null) throw new Fault('InstanceNotReachable', `the agent on ${instanceId} ${absence}: ${said}`);
+    if (absence !== null)
+      throw new Fault('InstanceNotReachable', `the agent on ${instanceId} ${absence}: ${said}`, { member: instanceId });
     throw new Fault(
       'CommandFailed',
       `the agent on ${instanceId} did not receive the command ${id}: Run Command ended with ${invocation.Status}; stderr: ${said}`,
     );
   }
   if (!reply.accepted)
-    throw new Fault(reply.fault, `the agent on ${instanceId} rejected the command ${id}: ${reply.cause}`);
+    throw new Fault(reply.fault, `the agent on ${instanceId} rejected the command ${id}: ${reply.cause}`, {
+      member: instanceId,
+    });
   return reply;
 }
 
@@ -168,6 +173,7 @@ async function send(instanceId: string, document: DocumentCall): Promise<Sent> {
       `the instance ${instanceId} is not registered with Systems Manager in ${region}${otherCause}: ${describeError(error)}`,
       {
         cause: error,
+        member: instanceId,
       },
     );
   }

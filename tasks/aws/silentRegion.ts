@@ -17,9 +17,7 @@ export class SilentRegion extends Fault {
   readonly reason: string;
 
   constructor(region: string, reason: string) {
-    super('AwsUnavailable', `${region} does not answer: ${reason}`, {
-      heading: 'region-not-answering',
-    });
+    super('AwsUnavailable', `${region} does not answer: ${reason}`, { code: 'region-not-answering' });
     this.reason = reason;
   }
 }

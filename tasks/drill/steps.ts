@@ -106,7 +106,7 @@ async function runCommand<Name extends keyof typeof drillCommands>(
   for (const deadline = Date.now() + commandWithinMs; Date.now() < deadline;) {
     const { outcome } = (await sendToAgent(instanceId, { command, id, input, fencingToken: token })).entry;
     if (outcome.status === 'succeeded') return outcome.result as Commands[Name]['result'];
-    if (outcome.status === 'failed') throw new Fault(outcome.fault, outcome.cause);
+    if (outcome.status === 'failed') throw new Fault(outcome.fault, outcome.cause, outcome.facts);
   }
   throw new Fault('InstanceNotReachable', `the agent of ${instanceId} has not finished the command ${id}`);
 }

@@ -5,6 +5,7 @@ import { Fault } from '#model/reports/faults.ts';
 import { longestSilenceSeconds } from '#model/rules/deadlines.ts';
 import { holdsLock, isEstablishedRegion } from '#model/rules/lockRules.ts';
 import { fallBackTo } from '../../agent/host/errors.ts';
+import { buildWait } from '../advice/decide/wayOut.ts';
 import type { GroupState } from '../aws/group.ts';
 import { readGroups } from '../aws/group.ts';
 import { audit, readItem } from '../aws/record.ts';
@@ -20,11 +21,11 @@ import {
   whyReleaseHasFailed,
 } from '../cluster/decide/fullStrength.ts';
 import { stayingIds } from '../cluster/decide/groupInstances.ts';
-import { describeLostQuorum, isMajorityLost, listLeaderless, namesLostQuorum } from '../cluster/decide/lostQuorum.ts';
+import { isMajorityLost, listLeaderless } from '../cluster/decide/lostQuorum.ts';
 import type { MemberReport } from '../cluster/decide/memberReports.ts';
 import { failIfSwitchedOff, readLost } from '../cluster/lostInstances.ts';
 import { describeMembers, retryTransientProblems } from '../cluster/queryAgents.ts';
-import { explain } from '../executions/decide/explainError.ts';
+import { readFailure } from '../executions/readFailure.ts';
 import { renewLease } from '../lock/lease.ts';
 import type { Handler } from '../operations.ts';
 import type { Caught, LockHolder } from '../sharedTasks.ts';
@@ -72,11 +73,16 @@ async function readLossFacts(
 /** Longer than an election, also with the timing for two regions. */
 const electionMs = 30_000;
 
+function reportLostQuorum(why: string): Fault {
+  const ways = [buildWait('see whether the members can return, or the cluster needs a recovery')];
+  return new Fault('InstanceLost', `the cluster has no quorum: ${why}`, { code: 'no-quorum', ways });
+}
+
 /** @throws Fault `InstanceLost` if the quorum is lost: a recovery needs the lock; or as failIfSwitchedOff */
 async function requireQuorum({ execution }: LockHolder, facts: LossFacts): Promise<void> {
   const { askedAtMs, groups, reports, expected, lost } = facts;
   failIfSwitchedOff(groups);
-  if (isMajorityLost(reports, lost, expected)) throw new Fault('InstanceLost', describeLostQuorum(describeLost(lost)));
+  if (isMajorityLost(reports, lost, expected)) throw reportLostQuorum(describeLost(lost));
   if (listLeaderless(reports).length === 0) return;
   const answering = reports.filter(({ description }) => description !== null).map(({ instanceId }) => instanceId);
   const leaderless = await retryTransientProblems(
@@ -86,8 +92,7 @@ async function requireQuorum({ execution }: LockHolder, facts: LossFacts): Promi
     },
     askedAtMs + electionMs - Date.now(),
   );
-  if (leaderless.length > 0)
-    throw new Fault('InstanceLost', describeLostQuorum(`there is no leader for ${leaderless.join(', ')}`));
+  if (leaderless.length > 0) throw reportLostQuorum(`there is no leader for ${leaderless.join(', ')}`);
 }
 
 /**
@@ -102,10 +107,10 @@ export async function watchMembers(holder: LockHolder, lock: LockRecord, timeout
 }
 
 /** Returns whether AWS reports a loss after which the operation can continue. It waits for no silent agent. */
-export async function isLossReported(lock: LockRecord, failure: Caught): Promise<boolean> {
-  const explanation = explain(failure);
-  if (!mayContinueAfter(explanation, lock)) return false;
-  if (explanation.error === 'InstanceLost') return true;
+export async function isLossReported(lock: LockRecord, caught: Caught): Promise<boolean> {
+  const failure = await readFailure(caught);
+  if (!mayContinueAfter(failure, lock)) return false;
+  if (failure.error === 'InstanceLost') return true;
   const groups = await readGroups();
   return whyPlanIsStale(await readLost(lock.instances ?? [], groups), groups) !== null;
 }
@@ -118,17 +123,15 @@ interface FoundLoss {
 }
 
 /** Returns the loss that explains a failure; null if the failure halts the operation. */
-async function readLoss(holder: LockHolder, lock: LockRecord, failure: Caught): Promise<FoundLoss | null> {
-  const explanation = explain(failure);
-  if (!mayContinueAfter(explanation, lock) || namesLostQuorum(explanation.cause)) return null;
+async function readLoss(holder: LockHolder, lock: LockRecord, caught: Caught): Promise<FoundLoss | null> {
+  const failure = await readFailure(caught);
+  if (!mayContinueAfter(failure, lock) || failure.code === 'no-quorum') return null;
   const facts = await readLossFacts(holder, lock);
   if (facts.crash !== null) return null;
   const stale = whyPlanIsStale(facts.lost, facts.groups);
   if (stale !== null) return { what: stale, isSuspected: false, facts };
   if (facts.silent.length > 0) return { what: describeSilent(facts.silent), isSuspected: true, facts };
-  return explanation.error === 'InstanceLost'
-    ? { what: 'a member is being replaced', isSuspected: false, facts }
-    : null;
+  return failure.error === 'InstanceLost' ? { what: 'a member is being replaced', isSuspected: false, facts } : null;
 }
 
 /**
@@ -191,6 +194,7 @@ export const checkStrength: Handler<'checkStrength'> = async (input) => {
     throw new Fault(
       facts.silent.length > 0 ? 'InstanceNotReachable' : 'MemberNotHealthy',
       `the cluster has not returned to its full strength, and AWS reports no lost instance: ${details}`,
+      { member: facts.silent[0] },
     );
   if (isOver(deadline))
     throw new Fault('InstanceLost', `${what}, and the cluster has not returned to its full strength: ${details}`);

@@ -2,7 +2,8 @@
 
 import type { LockRecord } from '#model/record/record.ts';
 import { Fault, type FaultName } from '#model/reports/faults.ts';
-import { formatWays, type HaltFacts, type WayOut } from '../advice/decide/wayOut.ts';
+import type { WayOut } from '#model/reports/wayOut.ts';
+import { buildWait, type HaltFacts } from '../advice/decide/wayOut.ts';
 import { describeSilence } from '../advice/decide/waysWithoutRegion.ts';
 import { readTrustedGenerations } from '../aws/authorityRecord.ts';
 import { readGroups } from '../aws/group.ts';
@@ -10,9 +11,9 @@ import { isNeverCreated, readActiveRegions, readItem } from '../aws/record.ts';
 import { isSymptomOfLoss } from '../cluster/decide/fullStrength.ts';
 import { areSwitchedOff, switchedOffText } from '../cluster/decide/groupInstances.ts';
 import { readAlarmStates } from '../cluster/readAlarmStates.ts';
-import { explain } from '../executions/decide/explainError.ts';
+import { toFailure } from '../executions/decide/explainError.ts';
 import { readLockFacts } from '../lock/lockHolder.ts';
-import type { Explanation } from '../sharedTasks.ts';
+import type { Failure } from '../sharedTasks.ts';
 import { findSuspectedPatch } from '../upgrade/decide/revival.ts';
 import { listWaysOut } from './decide/chooseWays.ts';
 import { readHaltedOperation } from './haltedOperation.ts';
@@ -50,24 +51,26 @@ export async function readHaltFacts(lock: LockRecord, execution: string): Promis
 }
 
 /** Adds the regions that are silent now, because a failure often shows only a consequence, such as a lost heartbeat. */
-export async function explainSilence(explanation: Explanation): Promise<Explanation> {
+export async function explainSilence(failure: Failure): Promise<Failure> {
   const readState = async (): Promise<string | undefined> => {
-    if (explanation.error === 'InvalidInput' || (await readActiveRegions()).length < 2 || (await isNeverCreated()))
+    if (failure.error === 'InvalidInput' || (await readActiveRegions()).length < 2 || (await isNeverCreated()))
       return undefined;
     const { seen, silence } = await readSeenCluster('explanation');
     if (silence === undefined) return undefined;
     const { regions } = silence;
-    return `${regions.join(' and ')} cannot be reached now. ${describeSilence(seen, regions)}. Run status for the ways out`;
+    return `${regions.join(' and ')} cannot be reached now. ${describeSilence(seen, regions)}`;
   };
   const state = await readInTime(readState(), adviseWithinMs);
-  return state === undefined ? explanation : { ...explanation, cause: `${explanation.cause}. ${state}` };
+  if (state === undefined) return failure;
+  const ways = [...(failure.ways ?? []), buildWait('see the ways out without that region')];
+  return { ...failure, text: `${failure.text}. ${state}`, ways };
 }
 
 /** Names the switch-off of the cluster in place of its symptom: a step sees only that instances leave, or are silent. */
-export async function explainSwitchOff(explanation: Explanation): Promise<Explanation> {
-  const groups = isSymptomOfLoss(explanation) ? await readInTime(readGroups()) : undefined;
-  if (groups === undefined || !areSwitchedOff(groups)) return explanation;
-  return explain({ Error: 'ClusterSwitchedOff' satisfies FaultName, Cause: switchedOffText });
+export async function explainSwitchOff(failure: Failure): Promise<Failure> {
+  const groups = isSymptomOfLoss(failure) ? await readInTime(readGroups()) : undefined;
+  if (groups === undefined || !areSwitchedOff(groups)) return failure;
+  return toFailure({ Error: 'ClusterSwitchedOff' satisfies FaultName, Cause: switchedOffText });
 }
 
 /** Returns undefined if the facts cannot be read. */
@@ -98,6 +101,8 @@ export function withWaysOut<Input extends PlanInput, Plan>(
       const { lock, holderEnded } = (await readInTime(readLockFacts(execution))) ?? {};
       const ways = (lock && holderEnded && (await readWaysOut(lock, execution))) || [];
       const others = ways.filter((way) => way.input.action !== request.action);
-      throw others.length === 0 ? error : new Fault(error.name, `${error.message}. ${formatWays(others)}`);
+      throw others.length === 0
+        ? error
+        : new Fault(error.name, { text: error.message, ways: error.facts.ways }, { ...error.facts, ways: others });
     });
 }

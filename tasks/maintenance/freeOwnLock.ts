@@ -2,7 +2,7 @@ import { maintenanceSettings } from '../aws/environment.ts';
 import { hasEnded } from '../aws/executions.ts';
 import { readItem } from '../aws/record.ts';
 import { isOwnStep } from '../executions/decide/executionNames.ts';
-import { explain } from '../executions/decide/explainError.ts';
+import { toFailure } from '../executions/decide/explainError.ts';
 import type { Handler } from '../operations.ts';
 import { withTrialCleanUp } from '../rotation/imageTrial.ts';
 import { handler as restoreGroup } from '../rotation/restoreGroup.ts';
@@ -29,7 +29,7 @@ export const handler: Handler<'freeOwnLock'> = async ({ execution, run, progress
   const held = { execution: lock.holder, token: lock.token, leaseSeconds: 60 };
   if (lock.purpose === 'RollingUpgrade') {
     if (stop !== null) return { freed: false };
-    const patchStop = await checkHaltedPatch(held, lock, failure === undefined ? '' : explain(failure).error);
+    const patchStop = await checkHaltedPatch(held, lock, failure === undefined ? '' : toFailure(failure).error);
     if (patchStop !== null) {
       await recordStop({ ...round, patchStop });
       return { freed: false };

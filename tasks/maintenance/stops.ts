@@ -4,11 +4,12 @@ import { isDeepStrictEqual } from 'node:util';
 import type { MaintenanceRuns, Stop } from '#model/record/maintenanceRecord.ts';
 import type { UpgradeRecord } from '#model/record/record.ts';
 import { maintenanceSettings } from '../aws/environment.ts';
-import { readEnd } from '../aws/executions.ts';
+import { type ExecutionEnd, readEnd } from '../aws/executions.ts';
 import { audit, readItem, replaceMaintenanceRuns } from '../aws/record.ts';
 import { readPauses } from '../cluster/readPauses.ts';
 import { isOwnStep } from '../executions/decide/executionNames.ts';
-import { explain, namesStop } from '../executions/decide/explainError.ts';
+import { isStop } from '../executions/decide/explainError.ts';
+import { readExplanation, readFailure } from '../executions/readFailure.ts';
 import type { Caught } from '../sharedTasks.ts';
 import { findReturnStop, listHarmfulPatchStops, stopInForce, stopText } from './decide/stops.ts';
 
@@ -33,16 +34,20 @@ function auditStop(who: string, stop: Stop): Promise<unknown> {
   return audit({ event: 'maintenance', at: stop.at, who, what: stopText(stop), why: 'stopped' }, 'stopped');
 }
 
+/** Returns the stop of the execution or of one that it has started; none if it has ended otherwise. */
+async function listStop(execution: string, end: ExecutionEnd | null = null): Promise<readonly Stop[]> {
+  if (end?.at === undefined) return [];
+  const explanation = end.status === 'FAILED' ? await readExplanation(execution, end.error) : null;
+  const isStopped = end.status === 'ABORTED' || (explanation !== null && isStop(explanation));
+  return isStopped ? [{ at: end.at, what: `an operator stopped ${execution}` }] : [];
+}
+
 /** A stopped Maintenance records nothing, so the stop is read from Step Functions. */
 async function findStop(runs: Runs, patchEtcd: boolean, known: readonly Stop[] = []) {
   const [lock, upgrade] = await Promise.all([readItem('lock'), readItem('upgrade')]);
   const executions = [...runs.working, ...[lock?.holder ?? ''].filter(isOwnStep)];
   const ends = await Promise.all(executions.map(readEnd));
-  const stops = executions.flatMap((execution, index): Stop[] => {
-    const { at, status, cause } = ends[index] ?? {};
-    const isStopped = status === 'ABORTED' || namesStop(cause ?? '');
-    return at !== undefined && isStopped ? [{ at, what: `an operator stopped ${execution}` }] : [];
-  });
+  const stops = (await Promise.all(executions.map((execution, index) => listStop(execution, ends[index])))).flat();
   return {
     stop: stopInForce({
       runs,
@@ -73,7 +78,7 @@ interface Round {
 /** Records the stop that is in force, since the lock and the executions do not keep it. Returns it, or null. */
 export async function recordStop({ execution, works, patchEtcd, failure, patchStop }: Round): Promise<Stop | null> {
   // A step that is stopped during its plan has taken no lock.
-  const ofStep = failure !== undefined && namesStop(explain(failure).cause);
+  const ofStep = failure !== undefined && isStop(await readFailure(failure));
   const known = ofStep ? [{ at: new Date().toISOString(), what: `an operator stopped a step of ${execution}` }] : [];
   const { after } = await changeRuns(async (before) => {
     const { stop, running } = await findStop(before, patchEtcd, patchStop ? [...known, patchStop] : known);

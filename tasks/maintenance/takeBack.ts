@@ -4,7 +4,7 @@ import type { Stop } from '#model/record/maintenanceRecord.ts';
 import { describePause } from '#model/record/pause.ts';
 import type { LockRecord, UpgradeRecord } from '#model/record/record.ts';
 import { Fault } from '#model/reports/faults.ts';
-import type { WayOut } from '../advice/decide/wayOut.ts';
+import type { WayOut } from '#model/reports/wayOut.ts';
 import { readGroups } from '../aws/group.ts';
 import { readItem } from '../aws/record.ts';
 import { stayingIds } from '../cluster/decide/groupInstances.ts';

@@ -49,7 +49,13 @@ export interface MaintenanceReport {
   readonly warnings?: readonly string[];
 }
 
-const stopAccess = [...lockAccess, 'describeMaintenances', 'describeRotations', 'describeUpgrades'] as const;
+const stopAccess = [
+  ...lockAccess,
+  'describeMaintenances',
+  'describeRotations',
+  'describeUpgrades',
+  'readFailedMaintenance',
+] as const;
 
 export const maintenanceTasks: Permissions<MaintenanceTasks> = {
   checkMaintenance: lockAccess,

@@ -1,5 +1,5 @@
 /** The entry of a Lambda function that runs several tasks. */
-import { Fault } from '#model/reports/faults.ts';
+import { Fault, type FaultData } from '#model/reports/faults.ts';
 import { describeError } from '../../agent/host/errors.ts';
 import { namePassingError } from '../aws/passingErrors.ts';
 import { refuseStaleTask } from '../halts/checkRedrive.ts';
@@ -42,8 +42,15 @@ export async function dispatch<Names extends TaskName>(handlers: Handlers<Names>
     return output;
   } catch (error) {
     log(`${(error as Error).name}: ${describeError(error)}`);
-    throw namePassingError(error as Error);
+    throw toLambdaError(namePassingError(error as Error));
   }
+}
+
+/** Lambda passes only the name and the message of an error to the state machine, so the message of a fault is JSON. */
+function toLambdaError(error: Error): Error {
+  if (!(error instanceof Fault)) return error;
+  const data: FaultData = { errorMessage: error.message, ...error.facts };
+  return Object.assign(new Error(JSON.stringify(data)), { name: error.name, stack: error.stack });
 }
 
 /**

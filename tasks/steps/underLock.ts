@@ -12,7 +12,8 @@ import { readGroups } from '../aws/group.ts';
 import { audit, readItem, replaceLock } from '../aws/record.ts';
 import { listDeparted } from '../cluster/decide/fullStrength.ts';
 import { areSwitchedOff } from '../cluster/decide/groupInstances.ts';
-import { addStoringFailure, explain, withoutLockAdvice } from '../executions/decide/explainError.ts';
+import { addStoringFailure, explain } from '../executions/decide/explainError.ts';
+import { readFailure } from '../executions/readFailure.ts';
 import { explainSilence, explainSwitchOff, readWaysOut } from '../halts/haltFacts.ts';
 import { readInTime } from '../halts/readInTime.ts';
 import { buildLock } from '../lock/decide/lockRules.ts';
@@ -88,22 +89,21 @@ export async function freeLock(before: LockRecord, who: string, why: string): Pr
   return true;
 }
 
-/** Returns the fault, the cause and the runbook heading for the error that a state machine caught. */
-export const explainFailure: Handler<'explainFailure'> = async ({ failure, halting, isNested, stateInput }) => {
-  const explanation = await explainSwitchOff(addStoringFailure(explain(failure), stateInput?.notStored));
-  // Maintenance reports the halt of a step whose lock it has freed since.
-  if (halting === undefined) return explainSilence({ ...explanation, cause: withoutLockAdvice(explanation.cause) });
+/** Returns the error that a state machine caught as data, and as sentences for the console. */
+export const explainFailure: Handler<'explainFailure'> = async ({ failure: caught, halting, isNested, stateInput }) => {
+  const failure = await explainSwitchOff(addStoringFailure(await readFailure(caught), stateInput?.notStored));
+  if (halting === undefined) return explain(await explainSilence(failure));
   const lock = await readInTime(readItem('lock'));
-  if (isNested) return { ...explanation, summary: summarizeFailedStep(halting, explanation, lock) };
+  if (isNested) return { ...explain(failure), ...summarizeFailedStep(halting, failure, lock) };
   const [withSilence, groups, ways] = await Promise.all([
-    explainSilence(explanation),
+    explainSilence(failure),
     lock?.instances && readInTime(readGroups()),
     lock?.holder === halting && !isOfMaintenance(halting) ? readWaysOut(lock, halting) : undefined,
   ]);
   const lost = groups && !areSwitchedOff(groups) ? listDeparted(lock?.instances ?? [], groups) : [];
   return {
-    ...withSilence,
-    summary: summarizeHalt(halting, explanation, { lock, lost, ways }),
+    ...explain(withSilence),
+    ...summarizeHalt(halting, failure, { lock, lost, ways }),
     // The definitions, also those of 2.0, put this after "start MACHINE with".
     actions: 'an input that status names',
   };

@@ -10,7 +10,7 @@ import { readItem } from '../aws/record.ts';
 import { mayContinueAfter } from '../cluster/decide/fullStrength.ts';
 import { stayingIds } from '../cluster/decide/groupInstances.ts';
 import { surveyMembers } from '../cluster/queryAgents.ts';
-import { explain } from '../executions/decide/explainError.ts';
+import { toFailure } from '../executions/decide/explainError.ts';
 import { findLoss } from '../halts/continueAfterLoss.ts';
 import { renewLease } from '../lock/lease.ts';
 import type { Handler } from '../operations.ts';
@@ -36,7 +36,7 @@ export async function readMembersToRevive({ execution, token }: LockHolder): Pro
  */
 export const findCrashesOrLoss: Handler<'findLoss'> = async (input) => {
   const lock = await readItem('lock');
-  const mayContinue = lock !== null && holdsLock(lock, input.token) && mayContinueAfter(explain(input.failure), lock);
+  const mayContinue = lock !== null && holdsLock(lock, input.token) && mayContinueAfter(toFailure(input.failure), lock);
   const crashing = mayContinue ? await readMembersToRevive(input) : [];
   if (crashing.length === 0) return findLoss(input);
   const { replans = 0 } = await renewLease(input);

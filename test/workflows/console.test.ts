@@ -4,7 +4,7 @@ import { Fault } from '#model/reports/faults.ts';
 import type { MachineName } from '../../infra/cdk/operations/machines.ts';
 import { parseSettings } from '../../infra/cdk/settings/settings.ts';
 import { createAllMachines, resolveDefinition } from '../../infra/manual/definitions.ts';
-import { explain } from '../../tasks/executions/decide/explainError.ts';
+import { explain, toFailure } from '../../tasks/executions/decide/explainError.ts';
 import { internalMachines, machineInputs } from '../../tasks/inputs.ts';
 import type { Caught } from '../../tasks/sharedTasks.ts';
 import type { TaskEvent } from '../../tasks/steps/dispatch.ts';
@@ -20,7 +20,11 @@ function run(machine: MachineName, input: unknown, failing = '', error = new Err
     if (task === failing) throw error;
     if (task === 'halt') return states.call('SendTaskFailure', input as object);
     if (task !== 'explainFailure') return { dryRun: false, token: 1, continues: false, pauseBetweenMembersSeconds: 0 };
-    return { ...explain((input as { failure: Caught }).failure), summary: 'Halted.', actions: 'action resume' };
+    return {
+      ...explain(toFailure((input as { failure: Caught }).failure)),
+      summary: 'Halted.',
+      actions: 'action resume',
+    };
   };
   const states = openStates(
     Object.fromEntries(

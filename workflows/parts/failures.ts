@@ -2,7 +2,6 @@
 import { type CatchProps, Fail, type IChainable, JsonPath } from 'aws-cdk-lib/aws-stepfunctions';
 import type { LambdaInvoke } from 'aws-cdk-lib/aws-stepfunctions-tasks';
 import type { Construct } from 'constructs';
-import { detailsMark, parentAdvice } from '#model/reports/faults.ts';
 import { execution, type MachineScope, type Path, step } from '../states/step.ts';
 
 /** Path at which a Catch stores the error. `explainFailure` reads it. */
@@ -39,7 +38,7 @@ export function explainHalt(machine: MachineScope, halting: Path = execution): L
  */
 export function formatHaltCause(ending: string, ...paths: readonly Path[]): string {
   const values = ['$.explanation.summary', '$.explanation.cause', ...paths].map((path) => JsonPath.stringAt(path));
-  return JsonPath.format(`{}${detailsMark}{}${ending}`, ...values);
+  return JsonPath.format(`{} Details: {}${ending}`, ...values);
 }
 
 /** Returns a state that fails the execution with the explained error. `causePath` replaces the cause. */
@@ -49,5 +48,9 @@ export function failExplained(scope: Construct, state: string, causePath = '$.ex
 
 /** Returns the state that fails an internal machine. A redrive repeats only this state, so its cause names the parent. */
 export function failNested(scope: Construct, state: string): Fail {
-  return failExplained(scope, state, formatHaltCause(`${parentAdvice}{}`, '$.execution'));
+  return failExplained(
+    scope,
+    state,
+    formatHaltCause('. A redrive of this step changes nothing: continue with {}', '$.execution'),
+  );
 }

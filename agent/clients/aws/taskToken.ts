@@ -1,6 +1,7 @@
 /** Sends heartbeats and outcomes for Step Functions task tokens. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { maxCauseLength } from '#model/reports/faults.ts';
+import type { FaultData } from '#model/reports/faults.ts';
+import { shortenText } from '#model/reports/shortTexts.ts';
 import { describeError } from '../../host/errors.ts';
 import type { Log } from '../../host/log.ts';
 import type { CommandOutcome } from '../../protocol.ts';
@@ -16,6 +17,8 @@ export interface TaskTokens {
 
 /** Errors for a task that no longer waits: it timed out, the execution ended, or the outcome was already delivered. */
 const over = new Set(['TaskTimedOut', 'TaskDoesNotExist', 'InvalidToken']);
+/** A cause has at most 32,768 characters (API_SendTaskFailure). The other half is for the ways out. */
+const mostTextBytes = 16_384;
 const longestPauseMs = 30_000;
 /** Longer than any execution of this product. */
 const givingUpMs = 24 * 3_600_000;
@@ -42,7 +45,10 @@ export function createTaskTokens(aws: Aws, log: Log): TaskTokens {
             await aws.call('states', 'SendTaskFailure', {
               taskToken,
               error: outcome.fault,
-              cause: outcome.cause.slice(0, maxCauseLength),
+              cause: JSON.stringify({
+                errorMessage: shortenText(outcome.cause, mostTextBytes),
+                ...outcome.facts,
+              } satisfies FaultData),
             });
           return;
         } catch (error) {

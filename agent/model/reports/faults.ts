@@ -2,221 +2,217 @@
  * All faults of the appliance in one table, which the code that throws them and the state machines that catch them
  * share. A fault's name is the error name in the Step Functions console.
  */
-import type { Heading } from './headings.ts';
 
-/** An internal machine ends its cause with this and the ARN of its parent. The parent leaves both out. */
-export const parentAdvice = '. A redrive of this step changes nothing: continue with ';
-
-/** The cause of a halt begins with a summary. This follows it, and then the whole text. */
-export const detailsMark = ' Details: ';
+import type { WayOut } from '#model/reports/wayOut.ts';
+import { type Code, getHeading } from './codes.ts';
+import { formatFinding, toFinding, type Wording } from './findings.ts';
 
 /** How a state machine handles a fault: retry, or stop and report. */
 export type Disposition = 'retry' | 'halt';
 
 export interface FaultEntry {
-  /** Explanation for the operator, one sentence. */
+  /** A clause for the operator: the summary of a halt, and the text of a fault that has none. */
   readonly meaning: string;
   readonly disposition: Disposition;
-  /** Heading in docs/runbook.md with the next steps. */
-  readonly runbook: Heading;
+  /** Unless the fault has a more exact one. */
+  readonly code: Code;
 }
 
 const table = {
   InvalidInput: {
-    meaning: 'A request has a field that is missing, unknown or malformed. Nothing was changed.',
+    meaning: 'a request has a field that is missing, unknown or malformed',
     disposition: 'halt',
-    runbook: 'invalid-input',
+    code: 'invalid-input',
   },
   InstancesNotInService: {
-    meaning: 'The Auto Scaling group did not bring enough instances into service in time.',
+    meaning: 'the Auto Scaling group did not bring enough instances into service in time',
     disposition: 'halt',
-    runbook: 'instances-not-in-service',
+    code: 'instances-not-in-service',
   },
   InstanceNotReachable: {
-    meaning: 'Systems Manager cannot reach the agent of an instance (yet).',
+    meaning: 'Systems Manager cannot reach the agent of an instance (yet)',
     disposition: 'retry',
-    runbook: 'instance-not-reachable',
+    code: 'instance-not-reachable',
   },
   AwsUnavailable: {
-    meaning: 'A service of AWS failed, throttled a call, or was busy with an earlier change.',
+    meaning: 'a service of AWS failed, throttled a call, or was busy with an earlier change',
     disposition: 'retry',
-    runbook: 'unexpected-errors',
+    code: 'unexpected-errors',
   },
   CommandFailed: {
-    meaning: 'The agent did not receive the command, or failed while it ran it.',
+    meaning: 'the agent did not receive the command, or failed while it ran it',
     disposition: 'halt',
-    runbook: 'command-failed',
+    code: 'command-failed',
   },
   MemberNotHealthy: {
-    meaning: 'A member did not become healthy before its deadline.',
+    meaning: 'a member did not become healthy before its deadline',
     disposition: 'halt',
-    runbook: 'member-not-healthy',
+    code: 'member-not-healthy',
   },
   TimeIsUp: {
-    meaning: 'The time in the input `until` passed before all members were upgraded.',
+    meaning: 'the time in the input `until` passed before all members were upgraded',
     disposition: 'halt',
-    runbook: 'upgrade-halted',
+    code: 'upgrade-halted',
   },
   ApplicationAlarm: {
-    meaning: 'An alarm in the setting `upgradeAlarms` fired during an upgrade.',
+    meaning: 'an alarm in the setting `upgradeAlarms` fired during an upgrade',
     disposition: 'halt',
-    runbook: 'application-alarm',
+    code: 'application-alarm',
   },
   AlarmNotReadable: {
-    meaning: 'An alarm of the application is missing or could not be read.',
+    meaning: 'an alarm of the application is missing or could not be read',
     disposition: 'halt',
-    runbook: 'application-alarm',
+    code: 'application-alarm',
   },
   MaintenanceStopped: {
-    meaning: 'An operator or an alarm stopped a step of Maintenance. No window repeats it.',
+    meaning: 'an operator or an alarm stopped a step of Maintenance',
     disposition: 'halt',
-    runbook: 'maintenance-pending',
+    code: 'maintenance-pending',
   },
   PreflightFailed: {
-    meaning: 'The cluster or its group is not in the state that the operation needs. Nothing was changed.',
+    meaning: 'the cluster or its group is not in the state that the operation needs',
     disposition: 'halt',
-    runbook: 'preflight-failed',
+    code: 'preflight-failed',
   },
   RegionsTooFar: {
-    meaning: 'Two regions do not reach each other, or a round trip between them takes too long. No member was moved.',
+    meaning: 'two regions do not reach each other, or a round trip between them takes too long',
     disposition: 'halt',
-    runbook: 'regions-too-far',
+    code: 'regions-too-far',
   },
   InstanceLost: {
-    meaning: 'An instance was lost or replaced during the operation.',
+    meaning: 'an instance was lost or replaced during the operation',
     disposition: 'halt',
-    runbook: 'instance-lost',
+    code: 'instance-lost',
   },
   ClusterSwitchedOff: {
-    meaning: 'The cluster was switched off during the operation.',
+    meaning: 'the cluster was switched off during the operation',
     disposition: 'halt',
-    runbook: 'cluster-dormant',
+    code: 'cluster-dormant',
   },
   NoNewMember: {
-    meaning: 'No new member joined the cluster before the deadline.',
+    meaning: 'no new member joined the cluster before the deadline',
     disposition: 'halt',
-    runbook: 'no-new-member',
+    code: 'no-new-member',
   },
   MemberNotGone: {
-    meaning: 'A member whose instance is being terminated did not leave the cluster before the deadline.',
+    meaning: 'a member whose instance is being terminated did not leave the cluster before the deadline',
     disposition: 'halt',
-    runbook: 'member-not-gone',
+    code: 'member-not-gone',
   },
   AdoptionStalled: {
-    meaning: 'A step of AdoptCluster did not succeed before its deadline.',
+    meaning: 'a step of AdoptCluster did not succeed before its deadline',
     disposition: 'halt',
-    runbook: 'adoption-halted',
+    code: 'adoption-halted',
   },
   UpgradeNotPossible: {
-    meaning: 'etcd does not allow this upgrade, or not from the state that the cluster is in. Nothing was changed.',
+    meaning: 'etcd does not allow this upgrade, or not from the state that the cluster is in',
     disposition: 'halt',
-    runbook: 'upgrade-not-possible',
+    code: 'upgrade-not-possible',
   },
   UnsafeToStop: {
-    meaning: 'A member was not stopped, as the others would have had no quorum or were not all healthy.',
+    meaning: 'a member was not stopped, as the others would have had no quorum or were not all healthy',
     disposition: 'halt',
-    runbook: 'unsafe-to-stop',
+    code: 'unsafe-to-stop',
   },
   CertificatesNotIssued: {
-    meaning: 'The certificate signer returned no matching certificates. The member was not changed.',
+    meaning: 'the certificate signer returned no matching certificates',
     disposition: 'halt',
-    runbook: 'certificates-not-issued',
+    code: 'certificates-not-issued',
   },
   MemberNotUpgraded: {
-    meaning: 'A member did not become healthy with its new release. No other member was touched after it.',
+    meaning: 'a member did not become healthy with its new release',
     disposition: 'halt',
-    runbook: 'member-not-upgraded',
+    code: 'member-not-upgraded',
   },
   ClusterVersionNotReached: {
-    meaning: 'The members do not report the cluster version or the storage version of the hop.',
+    meaning: 'the members do not report the cluster version or the storage version of the hop',
     disposition: 'halt',
-    runbook: 'cluster-version-not-reached',
+    code: 'cluster-version-not-reached',
   },
   RaftSnapshotNotTaken: {
-    meaning:
-      'A member did not take a raft snapshot. Without one, the next minor would replay entries of an older minor.',
+    meaning: 'a member did not take a raft snapshot',
     disposition: 'halt',
-    runbook: 'raft-snapshot-not-taken',
+    code: 'raft-snapshot-not-taken',
   },
   BackupFailed: {
-    meaning: 'A backup could not be made, so nothing irreversible was changed.',
+    meaning: 'a backup could not be made, so nothing irreversible was changed',
     disposition: 'halt',
-    runbook: 'backup-failed',
+    code: 'backup-failed',
   },
   RestoreTestFailed: {
-    meaning: 'The newest state in the archive could not be restored, or it differs from the data of the members.',
+    meaning: 'the newest state in the archive could not be restored, or it differs from the data of the members',
     disposition: 'halt',
-    runbook: 'restore-test-failed',
+    code: 'restore-test-failed',
   },
   CopyIncomplete: {
-    meaning: 'The copy in another region lacks objects that the archive had an hour ago, or two clusters share it.',
+    meaning: 'the copy in another region lacks objects that the archive had an hour ago, or two clusters share it',
     disposition: 'halt',
-    runbook: 'copy-incomplete',
+    code: 'copy-incomplete',
   },
   GuaranteeMissed: {
-    meaning: 'The cluster did not repair the failure of a drill within the times of docs/guarantees.md.',
+    meaning: 'the cluster did not repair the failure of a drill within the guaranteed times',
     disposition: 'halt',
-    runbook: 'drill-failed',
+    code: 'drill-failed',
   },
   DrillInterrupted: {
-    meaning: 'A second member or an agent failed during a drill, which therefore proves nothing.',
+    meaning: 'a second member or an agent failed during a drill, which therefore proves nothing',
     disposition: 'halt',
-    runbook: 'drill-failed',
+    code: 'drill-failed',
   },
   V2ApiInUse: {
-    meaning: 'A client may still use the v2 API, which the upgrade would turn off.',
+    meaning: 'a client may still use the v2 API, which the upgrade would turn off',
     disposition: 'halt',
-    runbook: 'v2-api-in-use',
+    code: 'v2-api-in-use',
   },
   V2StoreNotEmpty: {
-    meaning: 'etcd 3.6 does not start while keys of the v2 API exist. No member was changed for this hop.',
+    meaning: 'etcd 3.6 does not start while keys of the v2 API exist',
     disposition: 'halt',
-    runbook: 'v2-store-not-empty',
+    code: 'v2-store-not-empty',
   },
   MemberCrashLooping: {
-    meaning: 'etcd on this member exits repeatedly soon after it was started.',
+    meaning: 'etcd on this member exits repeatedly soon after it was started',
     disposition: 'halt',
-    runbook: 'member-crash-looping',
+    code: 'member-crash-looping',
   },
   MembersDisagree: {
-    meaning: 'The members do not report one cluster with the same member list and version.',
+    meaning: 'the members do not report one cluster with the same member list and version',
     disposition: 'halt',
-    runbook: 'members-disagree',
+    code: 'members-disagree',
   },
   BootstrapMemberMissing: {
-    meaning: 'So many of the first instances were lost that the others are no quorum.',
+    meaning: 'so many of the first instances were lost that the others are no quorum',
     disposition: 'halt',
-    runbook: 'bootstrap-member-missing',
+    code: 'bootstrap-member-missing',
   },
   RecordConflict: {
-    meaning: 'Another writer changed the cluster record, and its content differs.',
+    meaning: 'another writer changed the cluster record, and its content differs',
     disposition: 'halt',
-    runbook: 'record-conflict',
+    code: 'record-conflict',
   },
   Redriven: {
-    meaning: 'A redriven execution cannot continue with its old plan. Nothing was changed.',
+    meaning: 'a redriven execution cannot continue with its old plan',
     disposition: 'halt',
-    runbook: 'redrive-refused',
+    code: 'redrive-refused',
   },
   LockHeld: {
-    meaning: 'Another operation holds the lock of this cluster.',
+    meaning: 'another operation holds the lock of this cluster',
     disposition: 'halt',
-    runbook: 'lock-held',
+    code: 'lock-held',
   },
   StaleToken: {
-    meaning: 'A command carries a fencing token older than one this agent has already seen.',
+    meaning: 'a command carries a fencing token older than one this agent has already seen',
     disposition: 'halt',
-    runbook: 'stale-token',
+    code: 'stale-token',
   },
   ReleaseNotReachable: {
-    meaning: 'The etcd project did not answer, or the download of a release stalled.',
+    meaning: 'the etcd project did not answer, or the download of a release stalled',
     disposition: 'retry',
-    runbook: 'release-unavailable',
+    code: 'release-unavailable',
   },
   ReleaseUnavailable: {
-    meaning: 'An etcd release could not be fetched, or its SHA-256 is not the expected one.',
+    meaning: 'an etcd release could not be fetched, or its SHA-256 is not the expected one',
     disposition: 'halt',
-    runbook: 'release-unavailable',
+    code: 'release-unavailable',
   },
 } as const satisfies Record<string, FaultEntry>;
 
@@ -226,24 +222,41 @@ export type FaultName = keyof typeof table;
 /** All faults by name. */
 export const faults: Readonly<Record<FaultName, FaultEntry>> = table;
 
-/** Maximum length of a cause in SendTaskFailure, in characters (API_SendTaskFailure). */
-export const maxCauseLength = 32_768;
+/** What programs read of a fault. */
+export interface FaultFacts {
+  readonly code?: Code | undefined;
+  /** The instance id of the member that it concerns. */
+  readonly member?: string | undefined;
+  readonly ways?: readonly WayOut[] | undefined;
+}
 
-/** Runbook references of quoted faults. `Fault` removes them and adds its own. */
-const runbookNote = / \(runbook: docs\/runbook\.md#[a-z0-9-]+\)/g;
+/** A fault as the JSON in a state's cause. `errorMessage` is Lambda's name, under which tasks of 2.0 find the text too. */
+export interface FaultData extends FaultFacts {
+  readonly errorMessage: string;
+}
 
 /**
  * An error whose `name` is a fault of the table. The name is a literal, so that it survives minification and matches
- * `ErrorEquals`.
+ * `ErrorEquals`. Its message is only what has happened: `formatFault` adds the ways out and the runbook.
  */
 export class Fault extends Error {
   override readonly name: FaultName;
+  readonly facts: FaultFacts & { readonly code: Code };
 
-  constructor(name: FaultName, message: string, options?: ErrorOptions & { readonly heading?: Heading }) {
-    const heading = options?.heading ?? faults[name].runbook;
-    super(`${message.replaceAll(runbookNote, '')} (runbook: docs/runbook.md#${heading})`, options);
+  constructor(name: FaultName, wording: Wording, options: ErrorOptions & FaultFacts = {}) {
+    const finding = toFinding(wording);
+    super(finding.text, options);
+    const { code = faults[name].code, member = finding.member } = options;
+    const ways = [...(finding.ways ?? []), ...(options.ways ?? [])];
     this.name = name;
+    this.facts = { code, ...(member && { member }), ...(ways.length > 0 && { ways }) };
   }
+}
+
+/** Returns the sentence for the console. One without a code is from 2.0, and is complete already. */
+export function formatFault({ text, code, ways }: FaultFacts & { readonly text: string }): string {
+  const runbook = code === undefined ? '' : ` (runbook: docs/runbook.md#${getHeading(code)})`;
+  return `${formatFinding({ text, ways })}${runbook}`;
 }
 
 /** Errors of AWS that a task reports by their own names, and not as `AwsUnavailable`. Every state retries them. */

@@ -86,6 +86,12 @@ export function grantOf(permission: Permission, resources: Resources): Grant {
       return ofMachine(resources, 'RecoverCluster', 'states:DescribeExecution');
     case 'describeDrills':
       return ofMachine(resources, 'Drill', 'states:DescribeExecution');
+    case 'readFailedHops':
+      return readHistories(resources, 'UpgradeHop', 'UpgradeHopByReplacement');
+    case 'readFailedReconfigurations':
+      return readHistories(resources, 'ReconfigureMembers');
+    case 'readFailedMaintenance':
+      return readHistories(resources, 'Maintenance', 'RollingUpgrade', 'RotateInstances');
     case 'describeLaunches':
       return onAnything(
         'The Describe calls of EC2 and Auto Scaling do not support resource-level permissions.',
@@ -325,4 +331,9 @@ function ofInstances({ cluster, regions, scope }: Resources, action: string, con
         "Instance ids are not known at deployment. A condition limits access to instances with the cluster's tag.",
     },
   );
+}
+
+/** The data of a failure is in the history of its execution (tasks/executions/readFailure.ts). */
+function readHistories(resources: Resources, ...machines: readonly string[]): Grant {
+  return joined(...machines.map((machine) => ofMachine(resources, machine, 'states:GetExecutionHistory')));
 }

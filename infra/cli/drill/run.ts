@@ -3,7 +3,7 @@ import { SFNClient } from '@aws-sdk/client-sfn';
 import type { DrillPlan, DrillReport } from '../../../tasks/drill/tasks.ts';
 import { execute, type Result } from '../operations/execute.ts';
 import { failureOutcome, isRefused } from '../operations/failure.ts';
-import { effectOf, type Request, typedFor } from '../operations/request.ts';
+import { effectOf, type Request } from '../operations/request.ts';
 import { type Operation, operations } from '../operations/table.ts';
 import { resultText } from '../operations/text.ts';
 import { commandFor } from '../shared/clusterLocation.ts';
@@ -47,5 +47,5 @@ function outcomeOf(request: Request, result: Result, report: DrillReport | null,
   const succeeded = result.status === 'SUCCEEDED';
   if (report !== null && (succeeded || report.verdict !== 'passed')) return drillOutcome(report, advice);
   if (succeeded) return { details: planLines(drillPlan(result.output as DrillPlan)), result: dryRunResult };
-  return failureOutcome(request.name, result, isRefused(result) ? 'refused' : 'failed', typedFor(request));
+  return failureOutcome(request, result, isRefused(result) ? 'refused' : 'failed');
 }

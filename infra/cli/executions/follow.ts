@@ -5,12 +5,13 @@ import {
   paginateGetExecutionHistory,
   type SFNClient,
 } from '@aws-sdk/client-sfn';
+import { findExplanation } from '../../../tasks/executions/decide/explainError.ts';
+import type { Explanation } from '../../../tasks/sharedTasks.ts';
 import { stateNames, withoutPosition } from '../../../workflows/states/stateNames.ts';
 
-export interface Ended {
+/** After a failure, it has the fields of its explanation, unless no state has explained it. */
+export interface Ended extends Partial<Omit<Explanation, 'summary'>> {
   readonly status: string;
-  readonly error?: string;
-  readonly cause?: string;
 }
 
 /** Status of an execution, and its new events. */
@@ -22,12 +23,16 @@ export interface ExecutionUpdate extends Ended {
 /** Returns a function that reads the status and the new events of an execution. */
 export function executionReader(states: SFNClient, executionArn: string): () => Promise<ExecutionUpdate> {
   let lastEventId = 0;
+  let lastInput: string | undefined;
   return async () => {
     // The status is read first. If it shows the end, the history already contains the last event.
     const { status = 'UNKNOWN', error, cause } = await states.send(new DescribeExecutionCommand({ executionArn }));
     const events = await eventsAfter(states, executionArn, lastEventId);
     lastEventId = events.at(-1)?.id ?? lastEventId;
-    return { status, ...(error && { error }), ...(cause && { cause }), events };
+    lastInput = findLastInput(events) ?? lastInput;
+    const { text, code, member, ways, finding } = (status === 'FAILED' && findExplanation(lastInput, error)) || {};
+    const present = Object.entries({ error, cause, text, code, member, ways, finding }).filter(([, value]) => value);
+    return { status, ...Object.fromEntries(present), events };
   };
 }
 
@@ -48,6 +53,11 @@ export async function followExecution(
     if (ended.status !== 'RUNNING') return ended;
     await changed();
   }
+}
+
+/** Returns the input of the last state that these events enter. */
+export function findLastInput(events: readonly HistoryEvent[]): string | undefined {
+  return events.findLast((event) => event.stateEnteredEventDetails)?.stateEnteredEventDetails?.input;
 }
 
 /** Returns all events of the execution, oldest first. */

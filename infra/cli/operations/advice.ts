@@ -4,8 +4,9 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import type { WayOut } from '../../../tasks/advice/decide/wayOut.ts';
-import type { Plan } from '../shared/form.ts';
+import { getCommand, ownProgram, type WayOut } from '#model/reports/wayOut.ts';
+import { omitFields } from '../../../tasks/advice/decide/wayOut.ts';
+import { type Plan, wrapped } from '../shared/form.ts';
 import { shellWords } from '../shared/text.ts';
 import { type Input, type Operation, type OperationName, operations } from './table.ts';
 
@@ -37,13 +38,34 @@ export function inCommandWords(message: string, name: OperationName | null, type
   return name === null ? withCommands : withOptions(withCommands, name);
 }
 
-export function formatCommand({ kind, machine, input }: WayOut, typed: Typed, haltedInput?: Input): string {
-  if (machine === null) return typed(kind === 'wait' ? 'status' : 'unlock');
-  const command = commandOf(machine, null);
-  if (kind === 'resume' && canRepeatInput(operations[command]) && isDeepStrictEqual(input, haltedInput))
+/** The request that a way out repeats with other fields. */
+export interface Origin {
+  readonly name: OperationName;
+  readonly input: Input;
+}
+
+/** Returns a reason for each way out, and below it a line with only its command. */
+export function listWayLines(ways: readonly WayOut[], typed: Typed, origin?: Partial<Origin>): readonly string[] {
+  return ways.flatMap((way) => [
+    ...wrapped('  ', `To ${way.goal}${way.isSameAsRedrive ? ', as Redrive does in the console' : ''}:`),
+    `    ${formatCommand(way, typed, origin)}`,
+    ...(way.remark === undefined ? [] : wrapped('    ', `(${way.remark}.)`)),
+  ]);
+}
+
+/** @param origin also the halted execution, whose input `--resume` repeats */
+export function formatCommand(way: WayOut, typed: Typed, origin?: Partial<Origin>): string {
+  const { kind, machine, asks = {}, omits = [] } = way;
+  const command = machine === null ? (kind === 'amend' ? origin?.name : undefined) : commandOf(machine, origin?.name);
+  if (command === undefined) {
+    const [program, first = '', ...others] = getCommand(way);
+    return program === ownProgram ? typed(first, ...others) : shellWords(getCommand(way));
+  }
+  if (kind === 'resume' && canRepeatInput(operations[command]) && isDeepStrictEqual(way.input, origin?.input))
     return typed(command, '--resume');
+  const kept = kind === 'amend' ? omitFields(origin?.input ?? {}, ...omits) : {};
   // A default, such as an empty list or the action `adopt`, has no option.
-  const options = Object.entries(input)
+  const options = Object.entries({ ...kept, ...way.input, ...asks })
     .filter(([, wanted]) => String(wanted) !== '')
     .flatMap(([key, wanted]) => optionFor(command, key, wanted) ?? []);
   return [typed(command), ...options].join(' ');
@@ -86,7 +108,7 @@ function withOptions(message: string, name: OperationName): string {
 }
 
 /** Several commands can start one machine. The first in the table stands for them, except in its own messages. */
-function commandOf(machine: string, own: OperationName | null): OperationName {
+function commandOf(machine: string, own?: OperationName | null): OperationName {
   const names = (Object.keys(operations) as OperationName[]).filter((name) => operations[name].machine === machine);
   return names.find((name) => name === own) ?? (names[0] as OperationName);
 }

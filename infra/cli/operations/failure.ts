@@ -1,9 +1,11 @@
 /** Describes an execution that has not succeeded, for a terminal. */
-import { splitSummary, withoutLockAdvice } from '../../../tasks/executions/decide/explainError.ts';
+import { getHeading } from '#model/reports/codes.ts';
+import type { Ended } from '../executions/follow.ts';
 import { labelledLines, type Outcome, paragraphs, sentence } from '../shared/form.ts';
 import { commandLine } from '../shared/options.ts';
-import { inCommandWords, type Typed } from './advice.ts';
+import { listWayLines, type Origin, type Typed } from './advice.ts';
 import type { Result } from './execute.ts';
+import { type Request, typedFor } from './request.ts';
 import type { OperationName } from './table.ts';
 import { waysOutLines } from './text.ts';
 
@@ -13,36 +15,24 @@ const endings: Readonly<Record<string, string>> = {
   TIMED_OUT: 'the execution timed out',
 };
 
-export interface Cause {
-  /** Without the links to the runbook, and without the advice on the lock. */
-  readonly text: string;
-  /** Of a halt, such as `at member 2 of 3 (i-0123): its agent does not answer`. */
-  readonly finding?: string | undefined;
-  /** Anchors of headings in docs/runbook.md. */
-  readonly headings: readonly string[];
+/** Returns what has happened, without the advice for the console. */
+export function describeEnd({ status, text, cause }: Ended): string {
+  return text ?? cause ?? endings[status] ?? 'the execution reported no cause';
 }
 
-export function splitCause(status: string, whole = ''): Cause {
-  const { summary, details: cause } = splitSummary(whole);
-  const headings = [...cause.matchAll(/docs\/runbook\.md#([a-z0-9-]+)/g)].map(([, heading = '']) => heading);
-  const text = withoutLockAdvice(cause).replace(/ \(runbook: [^)]*\)/g, '');
-  return {
-    text: text || (endings[status] ?? 'the execution reported no cause'),
-    headings: [...new Set(headings)],
-    // The rest of the summary is advice for the console.
-    ...(summary !== null && { finding: summary.replace(/^Halted:? /, '').replace(/\. .*/s, '') }),
-  };
-}
-
-export function causeLines(name: OperationName, error: string, cause: Cause, typed: Typed): readonly string[] {
+/** @param origin the request that has failed */
+export function causeLines(ended: Ended, typed: Typed, origin: Origin): readonly string[] {
+  const { status, error = status, finding, code, ways = [] } = ended;
   // That heading is about the inputs of state machines.
-  const headings = cause.headings.filter((heading) => heading !== 'invalid-input');
-  return labelledLines([
-    ['Halted', cause.finding === undefined ? [] : [sentence(cause.finding)]],
+  const runbook =
+    code === undefined || code === 'invalid-input' ? [] : [`${commandLine('runbook')} ${getHeading(code)}`];
+  const rows = labelledLines([
+    ['Halted', finding === undefined ? [] : [sentence(finding)]],
     ['Error', [error]],
-    ['Cause', [sentence(inCommandWords(cause.text, name, typed))]],
-    ['Runbook', headings.map((heading) => `${commandLine('runbook')} ${heading}`)],
+    ['Cause', [sentence(describeEnd(ended))]],
+    ['Runbook', runbook],
   ]);
+  return paragraphs(rows, listWayLines(ways, typed, origin));
 }
 
 /** `refused`: the execution has changed nothing. `halted`: it still holds the lock. */
@@ -55,16 +45,14 @@ export function failureResult(name: OperationName, kind: FailureKind): string {
 }
 
 export function failureOutcome(
-  name: OperationName,
+  request: Request,
   result: Result,
   kind: FailureKind,
-  typed: Typed,
   ways: readonly string[] = [],
 ): Outcome {
-  const { status, error = status, cause } = result;
   return {
-    details: paragraphs(causeLines(name, error, splitCause(status, cause), typed), waysOutLines(ways)),
-    result: failureResult(name, kind),
+    details: paragraphs(causeLines(result, typedFor(request), request), waysOutLines(ways)),
+    result: failureResult(request.name, kind),
   };
 }
 

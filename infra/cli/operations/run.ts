@@ -121,7 +121,7 @@ async function showFailure(request: Request, result: Result, outputs: Outputs): 
   const ways = isHalted ? await readWayLines({ execution: result.execution, outputs }, typed) : [];
   if (isForPerson(json)) {
     const kind = isHalted ? 'halted' : input.dryRun === true || isRefused(result) ? 'refused' : 'failed';
-    return print(outcomeText(failureOutcome(name, result, kind, typed, ways)), 1);
+    return print(outcomeText(failureOutcome(request, result, kind, ways)), 1);
   }
   print(json ? jsonText(result) : resultText(name, result));
   if (isHalted) say(['The lock stays held. To continue, run one of', ...ways].join('\n'));

@@ -71,10 +71,7 @@ async function readTimeBefore({ execution }: Result): Promise<number> {
 
 function showFailure(request: Request, result: Result, mayHaveWritten: boolean): number {
   if (isForPerson(request.json))
-    return print(
-      outcomeText(failureOutcome('restore', result, mayHaveWritten ? 'failed' : 'refused', typedFor(request))),
-      1,
-    );
+    return print(outcomeText(failureOutcome(request, result, mayHaveWritten ? 'failed' : 'refused')), 1);
   if (request.json) print(jsonText(result));
   throw new Error(`${result.error ?? result.status}: ${result.cause ?? 'no cause'}`);
 }

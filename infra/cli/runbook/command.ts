@@ -1,6 +1,7 @@
 /** `etcd-appliance runbook`: prints a section of docs/runbook.md, which has no public address. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { getHeading } from '#model/reports/codes.ts';
 import { faults } from '#model/reports/faults.ts';
 import { formatValue } from '../../../tasks/input/readers.ts';
 import { packageRoot } from '../../package/packaged.ts';
@@ -39,7 +40,7 @@ export function parse(args: readonly string[]): Invocation {
   const typed = anchorOf(args.filter((word) => !isOption(word)).join(' '));
   const headings = new Map([
     ...[...sections.keys()].map((anchor) => [anchor, anchor] as const),
-    ...Object.entries(faults).map(([name, { runbook }]) => [name, runbook] as const),
+    ...Object.entries(faults).map(([name, { code }]) => [name, getHeading(code)] as const),
     ...readAlarmHeadings(),
   ]);
   const heading = findHeading(typed, headings) ?? typed;

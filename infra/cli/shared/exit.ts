@@ -1,7 +1,7 @@
 /** Sets the exit code of a command: its result, 2 for invalid options, or 1 after a failure. */
 
 import { classifyFailedCall } from '#model/reports/failedCalls.ts';
-import { Fault } from '#model/reports/faults.ts';
+import { Fault, formatFault } from '#model/reports/faults.ts';
 import { preventExitDeadlock } from '../../../agent/host/exitDeadlock.ts';
 import { say } from './invocation.ts';
 
@@ -20,9 +20,14 @@ function lacksSts(error: Error): boolean {
   return error.cause instanceof Error && (classifyFailedCall(error.cause) === 'unreachable' || lacksSts(error.cause));
 }
 
+function describeFailure(error: Error): string {
+  // The runbook's section on invalid input is about the state machines.
+  if (!(error instanceof Fault) || error.name === 'InvalidInput') return error.message;
+  return formatFault({ text: error.message, ...error.facts });
+}
+
 export function errorText(error: Error): string {
-  // That heading is about the inputs of state machines, and the message can end with a command to paste.
-  const text = error.message.replace(/ \(runbook: \S+#invalid-input\)$/, '');
+  const text = describeFailure(error);
   const remedy = findRemedy(error);
   return remedy === undefined ? text : `${text.replace(/\.$/, '')}. ${remedy}`;
 }
@@ -45,7 +50,7 @@ export function exitAfter(command: Promise<number>): void {
 export function exitAtOnceAfter(command: Promise<number>): void {
   preventExitDeadlock();
   command.then(process.exit, (error: Error) => {
-    process.stderr.write(`${error instanceof Fault ? error.message : (error.stack ?? error)}\n`);
+    process.stderr.write(`${error instanceof Fault ? describeFailure(error) : (error.stack ?? error)}\n`);
     process.exit(exitCodeOf(error));
   });
 }

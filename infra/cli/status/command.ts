@@ -2,7 +2,7 @@
 
 import { listBrokenLinks } from '../../../tasks/cluster/decide/brokenLinks.ts';
 import { formatCommand, inCommandWords, type Typed } from '../operations/advice.ts';
-import { listWayLines } from '../operations/waysOut.ts';
+import { listHaltLines } from '../operations/waysOut.ts';
 import {
   accountOf,
   type ClusterLocation,
@@ -96,5 +96,5 @@ async function status(of: ClusterLocation, outputs: Outputs, { json, verbose }: 
   };
   if (json) return print(jsonText({ ok, problems, warnings, waysOut, ...judged, ...facts }), ok ? 0 : 1);
   const outcome = statusOutcome(facts, found, typed, verbose);
-  return printOutcome(statusText(facts, problems, listWayLines(facts, typed)), outcome, ok ? 0 : 1);
+  return printOutcome(statusText(facts, problems, listHaltLines(facts, typed)), outcome, ok ? 0 : 1);
 }

@@ -57,7 +57,7 @@ async function upgrade(request: Request, outputs: Outputs): Promise<number> {
   if (json) return print(jsonText(report), exitCode);
   const isHeld = report.outcome === 'halted' || report.outcome === 'paused';
   const ways = isHeld ? await readWayLines({ execution: report.execution, outputs }, typed) : [];
-  return printOutcome(`\n${reportText(report, ways)}`, upgradeOutcome(report, typed, ways), exitCode);
+  return printOutcome(`\n${reportText(report, ways)}`, upgradeOutcome(report, typed, ways, request.input), exitCode);
 }
 
 /** A resumption continues with the strategy of the halted upgrade, whatever its input says. */
@@ -86,7 +86,7 @@ async function ask(request: Request, input: Input, outputs: Outputs): Promise<'a
     if (isForPerson(json) && isIdle(plan)) return print(outcomeText(idleOutcome(plan)));
     await confirm(planText(upgradePlan(plan, input, typed)));
   } else {
-    if (isForPerson(json)) return print(outcomeText(failureOutcome('upgrade', planned, 'refused', typed)), 1);
+    if (isForPerson(json)) return print(outcomeText(failureOutcome(request, planned, 'refused')), 1);
     // A pipe gets the report of the upgrade itself, also if that is refused. Without a plan, only the input is known.
     const effect = effectOf(request, input) || (input.to === undefined && 'This can terminate instances.');
     if (effect === false) return 'notAsked';

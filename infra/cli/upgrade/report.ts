@@ -1,7 +1,9 @@
 /** Creates the report of an upgrade, as printed by `--json`. Pure. */
+import { getHeading } from '#model/reports/codes.ts';
+import type { FaultFacts } from '#model/reports/faults.ts';
 import type { Hop, UpgradePlan } from '../../../tasks/upgrade/tasks.ts';
 import type { Ended } from '../executions/follow.ts';
-import { splitCause } from '../operations/failure.ts';
+import { describeEnd } from '../operations/failure.ts';
 import { type MemberReport, setRelease } from './members.ts';
 import { currentMember, type Outcome, type Progress } from './progress.ts';
 
@@ -34,7 +36,7 @@ export interface HopReport {
   readonly members: readonly { readonly member: string; readonly tookMs: number; readonly downMs: number | null }[];
 }
 
-export interface Failure {
+export interface Failure extends Omit<FaultFacts, 'member'> {
   readonly error: string;
   readonly cause: string;
   /** Where it has halted, and why, in a few words. Absent in a refusal. */
@@ -75,14 +77,16 @@ export function reportOf(execution: string, progress: Progress, ended: Ended, to
   };
 }
 
-function failureOf(progress: Progress, { status, error, cause }: Ended, lockKept: boolean): Failure {
-  const { text, headings, finding } = splitCause(status, cause);
+function failureOf(progress: Progress, ended: Ended, lockKept: boolean): Failure {
+  const { status, error = status, code, ways, finding, member = null } = ended;
   return {
-    error: error ?? status,
-    cause: text,
-    ...(finding !== undefined && { finding }),
-    member: currentMember(progress)?.member ?? /\bi-[0-9a-f]{8,17}\b/.exec(text)?.[0] ?? null,
-    runbook: [...new Set([...headings, ...(lockKept ? ['upgrade-halted'] : [])])],
+    error,
+    ...(code && { code }),
+    cause: describeEnd(ended),
+    ...(finding && { finding }),
+    ...(ways && { ways }),
+    member: currentMember(progress)?.member ?? member,
+    runbook: [...new Set([...(code ? [getHeading(code)] : []), ...(lockKept ? ['upgrade-halted'] : [])])],
     lockKept,
   };
 }

@@ -115,14 +115,14 @@ function undoOf(plan: UpgradePlan, typed: Typed): readonly string[] {
   ];
 }
 
-export function upgradeOutcome(report: Report, typed: Typed, ways: readonly string[] = []): Outcome {
+export function upgradeOutcome(report: Report, typed: Typed, ways: readonly string[] = [], input: Input = {}): Outcome {
   const { plan, failure } = report;
   if (failure === null && plan !== null && isIdle(plan)) return idleOutcome(plan);
   return {
     details: paragraphs(
       changeLines(report),
       failure
-        ? causeLines('upgrade', failure.error, { ...failure, text: failure.cause, headings: failure.runbook }, typed)
+        ? causeLines({ ...failure, status: report.status, member: undefined }, typed, { name: 'upgrade', input })
         : [],
       waysOutLines(ways),
     ),

@@ -2,9 +2,11 @@
 
 import type { HistoryEvent } from '@aws-sdk/client-sfn';
 import { listed } from '../../../tasks/aws/pages.ts';
+import { findExplanation } from '../../../tasks/executions/decide/explainError.ts';
 import { describeMissedKeys, summarizeKeys } from '../../../tasks/recovery/decide/keysSummary.ts';
 import type { KeysResult } from '../../../tasks/recovery/tasks.ts';
 import { lossStates, stateNames } from '../../../workflows/states/stateNames.ts';
+import { findLastInput } from '../../cli/executions/follow.ts';
 import { startedExecution } from '../../cli/executions/nested.ts';
 import { addressAdvice } from './commands.ts';
 import { parseDefinition } from './definition.ts';
@@ -163,6 +165,7 @@ export async function execution(source: PageSource, executionArn: string): Promi
     output: described.output ?? null,
     error: described.error ?? null,
     cause: addressAdvice(described.cause ?? null, source),
+    explanation: described.status === 'FAILED' ? findExplanation(findLastInput(events), described.error) : null,
     isRedrivable: described.redriveStatus === 'REDRIVABLE',
     // The history has no other event until that execution ends.
     nested: events.slice(-1).map(startedExecution)[0] ?? null,

@@ -3,7 +3,8 @@
 import type { AlarmHalt } from '#model/record/alarmGate.ts';
 import type { OperationStep } from '#model/record/record.ts';
 import type { Problem } from '#model/reports/problems.ts';
-import type { WayOut } from '../../../tasks/advice/decide/wayOut.ts';
+import type { WayOut } from '#model/reports/wayOut.ts';
+import type { Explanation } from '../../../tasks/sharedTasks.ts';
 import type { Direction } from '../../../tasks/upgrade/decide/direction.ts';
 import type { ClusterAlarm } from '../../cli/shared/clusterAlarm.ts';
 import type { Outcome, Plan } from '../../cli/shared/form.ts';
@@ -130,6 +131,8 @@ export interface ExecutionView extends ExecutionSummary {
   readonly output: string | null;
   readonly error: string | null;
   readonly cause: string | null;
+  /** Null unless it has failed with an error that a state has explained. */
+  readonly explanation: Explanation | null;
   readonly isRedrivable: boolean;
   /** ARN of the execution that a running state has started and waits for; otherwise null. */
   readonly nested: string | null;

@@ -4,7 +4,7 @@
  */
 
 import type { HistoryEvent } from '@aws-sdk/client-sfn';
-import { explain, namesStop } from '../../../tasks/executions/decide/explainError.ts';
+import { isStop, toFailure } from '../../../tasks/executions/decide/explainError.ts';
 import type { IterationCounts, StateStatus } from './views.ts';
 
 type Mutable<Type> = { -readonly [Key in keyof Type]: Type[Key] };
@@ -113,8 +113,8 @@ function exited(event: HistoryEvent, before: Place, visits: Visit[]): Place {
 
 /** A state also fails if an operator stops its nested execution, and if it is repeated by the redrive after a stop. */
 function judgeCaught(visit: Visit): 'aborted' | 'caught' {
-  const { error, cause } = explain({ Error: visit.error ?? '', Cause: visit.cause ?? '' });
-  return error === 'Redriven' || namesStop(cause) ? 'aborted' : 'caught';
+  const failure = toFailure({ Error: visit.error ?? '', Cause: visit.cause ?? '' });
+  return failure.error === 'Redriven' || isStop(failure) ? 'aborted' : 'caught';
 }
 
 function iteration(event: HistoryEvent, type: string, before: Place): Place {

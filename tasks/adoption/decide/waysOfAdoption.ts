@@ -1,13 +1,8 @@
 /** The ways out of a halted adoption, by the rules of its plan. Pure. */
 
 import { type AdoptionRecord, hasReached } from '#model/record/adoption.ts';
-import {
-  buildAbandonment,
-  type HaltFacts,
-  omitFields,
-  remarkOnUnreadInput,
-  type WayOut,
-} from '../../advice/decide/wayOut.ts';
+import type { WayOut } from '#model/reports/wayOut.ts';
+import { buildAbandonment, type HaltFacts, omitFields, remarkOnUnreadInput } from '../../advice/decide/wayOut.ts';
 import type { AdoptionRequest } from '../tasks.ts';
 import { whyActionIsRefused } from './adoptionPhases.ts';
 

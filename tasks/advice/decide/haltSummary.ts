@@ -2,14 +2,15 @@
 
 import type { LockRecord, OperationStep } from '#model/record/record.ts';
 import { type FaultName, faults, isFaultName } from '#model/reports/faults.ts';
+import { formatWays, type WayOut } from '#model/reports/wayOut.ts';
 import { nameAlarms } from '../../cluster/decide/alarmStates.ts';
 import { describeLost, isSymptomOfLoss } from '../../cluster/decide/fullStrength.ts';
 import { getMachineName, isOwnStep, isTakeBack } from '../../executions/decide/executionNames.ts';
-import { namesStop } from '../../executions/decide/explainError.ts';
-import type { Explanation } from '../../sharedTasks.ts';
-import { formatWays, repeatsFailedStep, type WayOut } from './wayOut.ts';
+import { isStop } from '../../executions/decide/explainError.ts';
+import type { Explanation, Failure } from '../../sharedTasks.ts';
+import { repeatsFailedStep } from './wayOut.ts';
 
-interface Finding {
+interface WhatHappened {
   readonly what: string;
   /** What has to happen before the operation continues. Absent: nothing. */
   readonly remedy?: string;
@@ -30,31 +31,37 @@ const seeStatus = 'Run status for the advice that applies now';
 /** Returns whether Maintenance has started the execution. Its next step could make any advice false. */
 export const isOfMaintenance = (execution: string): boolean => isOwnStep(execution) || isTakeBack(execution);
 
+type Summary = Required<Pick<Explanation, 'summary' | 'finding'>>;
+
 /** @param execution ARN of the execution that halts */
-export function summarizeHalt(execution: string, failure: Explanation, context: HaltContext): string {
+export function summarizeHalt(execution: string, failure: Failure, context: HaltContext): Summary {
   const { lock } = context;
   if (lock !== undefined && lock?.holder !== execution)
-    return `Halted: this execution no longer holds the lock. ${seeStatus}.`;
-  const halted = `Halted${describeFailure(failure, lock)}`;
-  if (isOfMaintenance(execution))
-    return `${halted}. Maintenance has started this operation, and decides how it continues. ${seeStatus}.`;
-  return `${[halted, ...advise(failure, context), seeStatus].join('. ')}.`;
+    return summarize('Halted', undefined, 'this execution no longer holds the lock', []);
+  const advice = isOfMaintenance(execution)
+    ? ['Maintenance has started this operation, and decides how it continues']
+    : advise(failure, context);
+  return summarize('Halted', lock?.step, findWhatHappened(failure, lock).what, advice);
 }
 
 /** As summarizeHalt, for the execution of an internal machine. Its parent may continue, so it gives no advice. */
-export function summarizeFailedStep(parent: string, failure: Explanation, lock: HaltContext['lock']): string {
+export function summarizeFailedStep(parent: string, failure: Failure, lock: HaltContext['lock']): Summary {
   // A reader would take the member of the step for the lost one.
-  const namesStep = lock?.holder === parent && failure.error !== 'InstanceLost';
-  const what = describeFailure(failure, namesStep ? lock : null);
-  return `Step failed${what}. The execution of ${getMachineName(parent)} decides whether the operation continues. ${seeStatus}.`;
+  const ofStep = lock?.holder === parent && failure.error !== 'InstanceLost' ? lock : null;
+  const decides = `The execution of ${getMachineName(parent)} decides whether the operation continues`;
+  return summarize('Step failed', ofStep?.step, findWhatHappened(failure, ofStep).what, [decides]);
 }
 
-function describeFailure(failure: Explanation, lock: HaltContext['lock']): string {
-  return `${describeStep(lock?.step)}: ${findWhatHappened(failure, lock).what}`;
+function summarize(lead: string, step: OperationStep | undefined, what: string, advice: readonly string[]): Summary {
+  const place = describeStep(step);
+  return {
+    summary: `${[`${lead}${place}: ${what}`, ...advice, seeStatus].join('. ')}.`,
+    finding: place === '' ? what : `${place.trimStart()}: ${what}`,
+  };
 }
 
 /** Returns sentences without their full stops. */
-function advise(failure: Explanation, { lock, lost = [], ways }: HaltContext): readonly string[] {
+function advise(failure: Failure, { lock, lost = [], ways }: HaltContext): readonly string[] {
   if (ways === undefined) return [];
   const loss = lost.length === 0 ? [] : [describeLost(lost)];
   const remedy = lost.length > 0 && isSymptomOfLoss(failure) ? awaitSuccessor : findWhatHappened(failure, lock).remedy;
@@ -95,7 +102,7 @@ const awaitSuccessor = 'Wait until status shows all members as healthy';
 const fixIt = 'Fix the cause';
 
 /** For the errors whose general meaning says too little. */
-const findings: Readonly<Partial<Record<FaultName | 'States.Timeout', Finding>>> = {
+const exactly: Readonly<Partial<Record<FaultName | 'States.Timeout', WhatHappened>>> = {
   'States.Timeout': { what: 'a step has not ended in time', remedy: fixIt },
   InstanceLost: { what: 'the cluster lacks its full strength', remedy: awaitSuccessor },
   MemberNotHealthy: { what: 'not all members are healthy', remedy: 'Repair the member that the details name' },
@@ -105,22 +112,19 @@ const findings: Readonly<Partial<Record<FaultName | 'States.Timeout', Finding>>>
   TimeIsUp: { what: 'the time in the input "until" is over' },
 };
 
-function findWhatHappened({ error, cause }: Explanation, lock: HaltContext['lock']): Finding {
+function findWhatHappened(failure: Failure, lock: HaltContext['lock']): WhatHappened {
+  const { error, member } = failure;
   const { step, alarmHalt } = lock ?? {};
   if (alarmHalt) return { what: `${nameAlarms(alarmHalt.alarms)} fired` };
-  if (namesStop(cause)) return { what: 'an operator has stopped its step' };
+  if (isStop(failure)) return { what: 'an operator has stopped its step' };
   if (error === 'InstanceNotReachable' || error === 'States.HeartbeatTimeout')
-    return { what: `${nameSilentAgent(cause, step)} does not answer`, remedy: 'Repair the agent' };
-  const known = findings[error as FaultName];
-  if (known !== undefined) return known;
-  if (!isFaultName(error)) return { what: `a step has failed with ${error}`, remedy: fixIt };
-  const [meaning = ''] = faults[error].meaning.split(/\.(?: |$)/);
-  return { what: meaning.replace(/^[A-Z]/, (letter) => letter.toLowerCase()), remedy: fixIt };
+    return { what: `${nameSilentAgent(member, step)} does not answer`, remedy: 'Repair the agent' };
+  const what = isFaultName(error) ? faults[error].meaning : `a step has failed with ${error}`;
+  return exactly[error as FaultName] ?? { what, remedy: fixIt };
 }
 
-/** A lost heartbeat has no cause. It is that of the member itself, unless another member watches its replacement. */
-function nameSilentAgent(cause: string, step: OperationStep | undefined): string {
-  const named = /\bi-[0-9a-f]+\b/.exec(cause)?.[0];
-  if (named !== undefined) return named === step?.instanceId ? 'its agent' : `the agent of ${named}`;
+/** A lost heartbeat names no member. It is that of the member itself, unless another member watches its replacement. */
+function nameSilentAgent(member: string | undefined, step: OperationStep | undefined): string {
+  if (member !== undefined) return member === step?.instanceId ? 'its agent' : `the agent of ${member}`;
   return step?.position.startsWith('member') ? 'its agent' : 'an agent';
 }

@@ -1,13 +1,11 @@
-/**
- * A way out of a halt, and its words. halts/decide/chooseWays.ts chooses them. The page's browser also uses this file.
- * Pure.
- */
+/** The facts from which halts/decide/chooseWays.ts chooses the ways out of a halt, and their common parts. Pure. */
 
 import type { ArchiveRecord } from '#model/formats/archive.ts';
 import type { AdoptionPhase } from '#model/record/adoption.ts';
 import type { DormantRecord } from '#model/record/dormant.ts';
 import type { LockRecord, RegionChangeRecord, TransportRecord, UpgradeRecord } from '#model/record/record.ts';
 import type { RecoveringRecord } from '#model/record/recoveryRecord.ts';
+import type { WayOut } from '#model/reports/wayOut.ts';
 import type { SeenCluster } from '../../cluster/decide/clusterPicture.ts';
 import type { MemberReport } from '../../cluster/decide/memberReports.ts';
 
@@ -69,29 +67,12 @@ export type HaltingMachine =
   | 'RotateCertificateAuthority'
   | 'RotateInstances';
 
-export interface WayOut {
-  /** `back` returns to the state before, and keeps all writes. `recover` can lose some. `wait` starts nothing. */
-  readonly kind: 'wait' | 'resume' | 'back' | 'recover' | 'abandon';
-  /** Null for the command `unlock`, which has no state machine, and for waiting. */
-  readonly machine: HaltingMachine | 'Maintenance' | null;
-  /** It never has a consent, such as `confirm` or "now": the operator gives that for the cluster as it is today. */
-  readonly input: Readonly<Record<string, unknown>>;
-  /** Completes "To". */
-  readonly goal: string;
-  /** A further sentence, without its full stop. */
-  readonly remark?: string;
-  /** Whether a redrive of the halted execution does the same. */
-  readonly isSameAsRedrive?: boolean;
-  /** It has no rollback, so its input is that of the dry run. */
-  readonly isFinal?: true;
-}
-
 /** Its command is `status`. */
 export function buildWait(goal: string): WayOut {
   return { kind: 'wait', machine: null, input: {}, goal };
 }
 
-export const isUnlock = ({ kind, machine }: WayOut): boolean => machine === null && kind !== 'wait';
+export const isUnlock = ({ kind, machine }: WayOut): boolean => machine === null && kind === 'abandon';
 
 export function buildAbandonment(machine: WayOut['machine']): WayOut {
   const goal = 'leave the members as they are and release the lock';
@@ -113,25 +94,9 @@ export function omitFields(input: WayOut['input'], ...omitted: readonly string[]
   return Object.fromEntries(Object.entries(input).filter(([field]) => !omitted.includes(field)));
 }
 
-export function formatInput(input: WayOut['input']): string {
-  const fields = Object.entries(input).map(([field, value]) => `"${field}": ${JSON.stringify(value)}`);
-  return `{${fields.join(', ')}}`;
-}
-
 /** A resumption pauses between hops only on request. */
 export function buildResumeInput({ pausesBetweenHops }: Pick<LockRecord, 'pausesBetweenHops'>): WayOut['input'] {
   return { action: 'resume', ...(pausesBetweenHops && { pauseBetweenHops: true }) };
-}
-
-/** Returns sentences, without the last full stop. */
-export function formatWays(ways: readonly WayOut[], canRedrive = false): string {
-  const sentences = ways.flatMap(({ kind, machine, input, goal, remark = [], isSameAsRedrive }) => {
-    const redrive = canRedrive && isSameAsRedrive ? ', or choose Redrive in its execution' : '';
-    const command = kind === 'wait' ? 'status' : 'unlock';
-    const action = machine === null ? `run the command ${command}` : `start ${machine} with ${formatInput(input)}`;
-    return [`To ${goal}, ${action}${redrive}`, remark].flat();
-  });
-  return sentences.join('. ');
 }
 
 /** Returns whether the cause of the halt has to be fixed before the best way. */

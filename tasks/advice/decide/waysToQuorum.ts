@@ -2,9 +2,10 @@
 
 import { blocksJoining } from '#model/record/adoption.ts';
 import { findUncheckedData, isDormant } from '#model/record/dormant.ts';
+import type { WayOut } from '#model/reports/wayOut.ts';
 import { isRunning, mayAdviseRecovery } from '#model/rules/assessment.ts';
 import { assessCluster, isStopped, isSwitchedOff, type SeenCluster } from '../../cluster/decide/clusterPicture.ts';
-import { buildWait, type WayOut } from './wayOut.ts';
+import { buildWait } from './wayOut.ts';
 
 const recovery: WayOut = {
   kind: 'recover',

@@ -1,5 +1,6 @@
 /** Judges a cluster without the regions that do not answer: what it tolerates, and whether they can be given up. Pure. */
 
+import type { WayOut } from '#model/reports/wayOut.ts';
 import {
   assess,
   isRunning,
@@ -11,7 +12,7 @@ import {
 import { assessCluster, drawPicture, type SeenCluster } from '../../cluster/decide/clusterPicture.ts';
 import { listCounts, mostMembers, sumMembers } from '../../cluster/decide/memberCounts.ts';
 import type { Layout } from '../../regions/tasks.ts';
-import { buildWait, type Remainder, type Silence, type WayOut } from './wayOut.ts';
+import { buildWait, type Remainder, type Silence } from './wayOut.ts';
 
 /** Returns the size of a cluster with this many voters, one of which an operation may have added. */
 const roundToClusterSize = (voters: number): number => Math.max(3, voters % 2 === 0 ? voters - 1 : voters);

@@ -5,8 +5,8 @@ import type { FaultName } from '#model/reports/faults.ts';
 import { mostReplans } from '#model/rules/deadlines.ts';
 import { compareVersions } from '#model/versions/versions.ts';
 import type { GroupState } from '../../aws/group.ts';
-import { namesStop } from '../../executions/decide/explainError.ts';
-import type { Explanation, Loss } from '../../sharedTasks.ts';
+import { isStop } from '../../executions/decide/explainError.ts';
+import type { Failure, Loss } from '../../sharedTasks.ts';
 import { capacityProblems, instanceProblems, listStayingInAllGroups, stayingIds } from './groupInstances.ts';
 import {
   foreignNames,
@@ -75,11 +75,10 @@ const symptoms: readonly string[] = [
   'States.HeartbeatTimeout',
 ] satisfies (FaultName | `States.${string}`)[];
 
-export const isSymptomOfLoss = ({ error, cause }: Explanation): boolean =>
-  symptoms.includes(error) && !namesStop(cause);
+export const isSymptomOfLoss = (failure: Failure): boolean => symptoms.includes(failure.error) && !isStop(failure);
 
 /** Returns whether the operation continues after this failure, if it has lost an instance. */
-export function mayContinueAfter(failure: Explanation, lock: LockRecord): boolean {
+export function mayContinueAfter(failure: Failure, lock: LockRecord): boolean {
   return mayPlanAgain(lock) && isSymptomOfLoss(failure);
 }
 

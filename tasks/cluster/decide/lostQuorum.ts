@@ -48,12 +48,3 @@ export function listLeaderless(reports: readonly MemberReport[]): readonly strin
 export function seemsQuorumLost(reports: readonly MemberReport[]): boolean {
   return reports.some(({ description }) => description === null) && listLeaderless(reports).length > 0;
 }
-
-const noQuorum = 'the cluster has no quorum: ';
-
-export function describeLostQuorum(why: string): string {
-  return `${noQuorum}${why}. Run status: it says whether the members can return, or the cluster needs RecoverCluster`;
-}
-
-/** Step Functions passes a failure from one state to the next only as its name and this text. */
-export const namesLostQuorum = (cause: string): boolean => cause.includes(noQuorum);

@@ -1,30 +1,73 @@
-/** Converts an error that a state machine caught into the error and cause of the execution. Pure. */
-import { detailsMark, faults, isFaultName, parentAdvice } from '#model/reports/faults.ts';
-import type { Caught, Explanation } from '../../sharedTasks.ts';
+/** Converts an error that a state machine caught into a failure, and words that for the console. Pure. */
+import { type FaultData, faults, formatFault, isFaultName } from '#model/reports/faults.ts';
+import type { Caught, Explanation, Failure } from '../../sharedTasks.ts';
 
-/** Maximum length of a cause in characters. Longer ones are truncated. */
-const longestCause = 4_000;
+/** Maximum length of a failure's text in characters. Longer ones are truncated. */
+const longestText = 4_000;
+
+/** The description of a nested execution, which is the cause of the error of the state that has started it. */
+interface NestedEnd {
+  readonly ExecutionArn: string;
+  readonly Status: string;
+  readonly Error?: string;
+  readonly Cause?: string;
+}
+
+export function findNestedEnd({ Error: error, Cause: cause }: Caught): NestedEnd | null {
+  const described = (error || 'States.TaskFailed') === 'States.TaskFailed' ? parseObject(cause) : null;
+  return typeof described?.ExecutionArn === 'string' ? (described as unknown as NestedEnd) : null;
+}
+
+/** The failure of a nested execution has only its cause, and no code. `readFailure` reads the rest. */
+export function toFailure(caught: Caught): Failure {
+  const nested = findNestedEnd(caught);
+  if (nested !== null) return toNestedFailure(nested);
+  const error = caught.Error || 'States.TaskFailed';
+  const fault = isFaultName(error) ? faults[error] : null;
+  const { errorMessage, code, member, ways } = unwrap(caught.Cause ?? '');
+  return {
+    error,
+    text: errorMessage.slice(0, longestText) || (fault?.meaning ?? 'the state machine stopped and reported no cause'),
+    code: code ?? fault?.code ?? 'unexpected-errors',
+    ...(member && { member }),
+    ...(ways && { ways }),
+  };
+}
+
+function toNestedFailure({ ExecutionArn, Status, Error: error, Cause: cause = '' }: NestedEnd): Failure {
+  if (Status === 'FAILED' && error && cause) return { error, text: cause.slice(0, longestText) };
+  // StopExecution takes any error and cause from the operator.
+  const text = [`the execution ${ExecutionArn} ended with status ${Status}`, cause].filter(Boolean).join(': ');
+  const code = Status === 'ABORTED' ? 'stopped-by-operator' : 'unexpected-errors';
+  return { error: error || 'States.TaskFailed', text: text.slice(0, longestText), code };
+}
+
+/** Lambda wraps the message of an error in the same field as `Fault` does. Agents of 2.0 send only a sentence. */
+function unwrap(errorMessage: string): FaultData {
+  const parsed = parseObject(errorMessage);
+  if (typeof parsed?.errorMessage !== 'string') return { errorMessage };
+  return 'code' in parsed ? (parsed as unknown as FaultData) : unwrap(parsed.errorMessage);
+}
+
+/** Adds the sentence that the console shows. */
+export function explain(failure: Failure): Explanation {
+  return { ...failure, cause: formatFault(failure) };
+}
 
 /**
- * Returns the error and the cause with a runbook heading. Errors that are no faults of this project get the general
- * heading.
+ * Returns the explanation with which an execution has failed. It is in the input of the last state.
+ * @returns null if no state has explained this error, such as a timeout of the whole execution
  */
-export function explain(caught: Caught): Explanation {
-  const { error, cause } = findInnermostError({
-    error: caught.Error || 'States.TaskFailed',
-    cause: caught.Cause ?? '',
-  });
-  const message = extractMessage(cause);
-  if (!isFaultName(error)) {
-    const text = message === '' ? 'the state machine stopped and reported no cause' : message;
-    // A nested execution has added its heading already.
-    if (text.includes('(runbook: ')) return { error, cause: text.slice(0, longestCause) };
-    return { error, cause: `${text.slice(0, longestCause)} (runbook: docs/runbook.md#unexpected-errors)` };
-  }
-  const heading = `docs/runbook.md#${faults[error].runbook}`;
-  const text = message === '' ? faults[error].meaning : message.slice(0, longestCause);
-  const hasHeading = text.includes(heading) || (error === 'AwsUnavailable' && text.includes('(runbook: '));
-  return { error, cause: hasHeading ? text : `${text} (runbook: ${heading})` };
+export function findExplanation(lastInput: string | undefined, error: string | undefined): Explanation | null {
+  const explanation = parseObject(lastInput)?.explanation as Explanation | undefined;
+  if (explanation === undefined || explanation.error !== error) return null;
+  // Tasks of 2.0 have stored only the cause.
+  return { ...explanation, text: explanation.text ?? explanation.cause };
+}
+
+/** Returns whether an operator has stopped a nested execution, at any depth. Without a code, the error may be a stop. */
+export function isStop({ error, code }: Failure): boolean {
+  return code === undefined ? error === 'States.TaskFailed' : code === 'stopped-by-operator';
 }
 
 /**
@@ -32,56 +75,17 @@ export function explain(caught: Caught): Explanation {
  * GitHub can report only that. If the copy has failed for another reason than the release, such as an outage of S3,
  * that reason names the failure.
  */
-export function addStoringFailure(failure: Explanation, notStored: Caught | undefined): Explanation {
+export function addStoringFailure(failure: Failure, notStored: Caught | undefined): Failure {
   if (notStored === undefined || failure.error !== 'ReleaseUnavailable') return failure;
-  // The other lines are advice.
-  const [ofMember] = failure.cause.split('\n');
-  const ofCopy = explain(notStored);
-  const cause = `the release was not copied to the bucket: ${ofCopy.cause}\nA member then reported: ${ofMember}`;
-  return { error: ofCopy.error === 'ReleaseNotReachable' ? failure.error : ofCopy.error, cause };
-}
-
-/**
- * Returns the error of a nested execution. It is in the description of that execution, which is the cause of the
- * state's error.
- */
-function findInnermostError(caught: Explanation): Explanation {
-  const nested = parseObject(caught.cause);
-  if (caught.error !== 'States.TaskFailed' || typeof nested?.ExecutionArn !== 'string') return caught;
-  const { Error: error, Cause: cause, Status } = nested;
-  const ended = `the execution ${nested.ExecutionArn} ended with status ${Status}`;
-  if (typeof error !== 'string') return { error: caught.error, cause: ended };
-  const text = typeof cause === 'string' ? (cause.split(parentAdvice)[0] ?? '') : '';
-  // StopExecution takes any error and cause from the operator.
-  return { error, cause: Status === 'ABORTED' ? [ended, text].filter(Boolean).join(': ') : splitSummary(text).details };
-}
-
-/** Separates the summary of a halt from its details. Other causes have only details. */
-export function splitSummary(cause: string): { readonly summary: string | null; readonly details: string } {
-  const end = /^(Halted|Step failed)\b/.test(cause) ? cause.indexOf(detailsMark) : -1;
-  if (end === -1) return { summary: null, details: cause };
-  return { summary: cause.slice(0, end), details: cause.slice(end + detailsMark.length) };
-}
-
-/** Removes the inputs that continue a halted operation from its cause. The commands and the page give their own advice. */
-export function withoutLockAdvice(cause: string): string {
-  return cause.replace(/\. The operation lock stays held: .*$/s, '');
-}
-
-/** Returns whether an explained cause is the stop of a nested execution, at any depth. */
-export function namesStop(cause: string): boolean {
-  return /^the execution \S+ ended with status ABORTED/.test(splitSummary(cause).details);
-}
-
-function extractMessage(cause: string): string {
-  const parsed = parseObject(cause);
-  return parsed !== null && 'errorMessage' in parsed ? String(parsed.errorMessage) : cause;
+  const ofCopy = toFailure(notStored);
+  const text = `the release was not copied to the bucket: ${ofCopy.text}\nA member then reported: ${failure.text}`;
+  return { ...ofCopy, error: ofCopy.error === 'ReleaseNotReachable' ? failure.error : ofCopy.error, text };
 }
 
 /** Returns null if the text is not a JSON object. */
-function parseObject(text: string): Readonly<Record<string, unknown>> | null {
+function parseObject(text: string | null | undefined): Readonly<Record<string, unknown>> | null {
   try {
-    const parsed: unknown = JSON.parse(text);
+    const parsed: unknown = JSON.parse(text ?? '');
     return typeof parsed === 'object' && parsed !== null ? (parsed as Record<string, unknown>) : null;
   } catch {
     return null;

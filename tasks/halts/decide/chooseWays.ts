@@ -1,5 +1,6 @@
 /** Lists the ways out of a halt. Its cause, `status`, the commands, the refusals and the page only format them. Pure. */
 
+import type { WayOut } from '#model/reports/wayOut.ts';
 import { listWaysOfAdoption } from '../../adoption/decide/waysOfAdoption.ts';
 import {
   buildAbandonment,
@@ -8,7 +9,6 @@ import {
   type HaltingMachine,
   isUnlock,
   type Silence,
-  type WayOut,
 } from '../../advice/decide/wayOut.ts';
 import { listWaysFromSwitchOff, listWaysToRecovery } from '../../advice/decide/waysToQuorum.ts';
 import {

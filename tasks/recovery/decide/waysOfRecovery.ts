@@ -1,7 +1,8 @@
 /** The ways out of a halted recovery, by the rules of its plan. Pure. */
 
+import type { WayOut } from '#model/reports/wayOut.ts';
 import { findRecoveryUnderLock } from '#model/rules/recovery.ts';
-import { buildUnlock, type HaltFacts, omitFields, type WayOut } from '../../advice/decide/wayOut.ts';
+import { buildUnlock, type HaltFacts, omitFields } from '../../advice/decide/wayOut.ts';
 import { findRecoveryPhase, type PhaseFacts, resolveRequest } from './recoveryPhase.ts';
 import { recoveryInput } from './recoveryRequest.ts';
 import { decideServing } from './serving.ts';

@@ -4,7 +4,7 @@ import { isDormant } from '#model/record/dormant.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { environment } from '../../aws/environment.ts';
 import { putBackupRequest, putRestoreTest, readItem } from '../../aws/record.ts';
-import { explain } from '../../executions/decide/explainError.ts';
+import { toFailure } from '../../executions/decide/explainError.ts';
 import type { Handler } from '../../operations.ts';
 import type { Caught } from '../../sharedTasks.ts';
 import { restoreTestInput } from '../decide/restoreTestRequest.ts';
@@ -13,8 +13,7 @@ import { restoreTestInput } from '../decide/restoreTestRequest.ts';
 const longestCause = 500;
 
 export function shortenCause(failure: Caught): string {
-  const [cause = ''] = explain(failure).cause.split(' (runbook: ');
-  return cause.slice(0, longestCause);
+  return toFailure(failure).text.slice(0, longestCause);
 }
 
 /**

@@ -1,6 +1,7 @@
 /** The ways out of a halted RotateInstances. Pure. */
 
-import { buildUnlock, type HaltFacts, omitFields, type WayOut } from '../../advice/decide/wayOut.ts';
+import type { WayOut } from '#model/reports/wayOut.ts';
+import { buildUnlock, type HaltFacts, omitFields } from '../../advice/decide/wayOut.ts';
 import { isOwnStep } from '../../executions/decide/executionNames.ts';
 
 export function listWaysOfRotation(facts: HaltFacts): readonly WayOut[] {

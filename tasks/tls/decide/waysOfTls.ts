@@ -1,13 +1,8 @@
 /** The ways out of a halted MigrateToTls or RotateCertificateAuthority, by the rules of their plans. Pure. */
 
 import type { TransportMode } from '#model/record/start.ts';
-import {
-  buildAbandonment,
-  type HaltFacts,
-  omitFields,
-  remarkOnUnreadInput,
-  type WayOut,
-} from '../../advice/decide/wayOut.ts';
+import type { WayOut } from '#model/reports/wayOut.ts';
+import { buildAbandonment, type HaltFacts, omitFields, remarkOnUnreadInput } from '../../advice/decide/wayOut.ts';
 import { foreignNames, listVoters } from '../../cluster/decide/memberReports.ts';
 
 const transportTexts: Readonly<Record<TransportMode, string>> = {

@@ -1,8 +1,8 @@
 /** Decides which requests revive crashing members, and with which release. rollback.ts chooses the members. Pure. */
 
 import type { UpgradeRecord } from '#model/record/record.ts';
+import type { WayOut } from '#model/reports/wayOut.ts';
 import { compareVersions, parseMinor } from '#model/versions/versions.ts';
-import type { WayOut } from '../../advice/decide/wayOut.ts';
 import { type ClusterFacts, toReports } from '../../cluster/decide/clusterFacts.ts';
 import type { MemberReport } from '../../cluster/decide/memberReports.ts';
 import { dayMs } from '../../maintenance/decide/window.ts';

@@ -1,6 +1,7 @@
 /** The field `summary` of an upgrade's plan, hops, steps and result. It is for a person who reads the console. Pure. */
 
-import { buildResumeInput, formatInput } from '../../advice/decide/wayOut.ts';
+import { formatInput } from '#model/reports/wayOut.ts';
+import { buildResumeInput } from '../../advice/decide/wayOut.ts';
 import { describePosition } from '../../cluster/decide/nextMember.ts';
 import { referToAgentLog } from '../../executions/decide/agentLog.ts';
 import type { NextMember } from '../../sharedTasks.ts';

@@ -1,11 +1,11 @@
 /** Decides when an upgrade turns the v2 API off or on, and what the operator has to know about that. Pure. */
 
 import type { UpgradeRecord } from '#model/record/record.ts';
+import type { WayOut } from '#model/reports/wayOut.ts';
 import { panicsOnV2Requests } from '#model/versions/hops.ts';
 import { needsV2Flag, servesV2Api } from '#model/versions/minors.ts';
 import { isSupported } from '#model/versions/versions.ts';
 import type { Survey } from '../../../agent/protocol.ts';
-import type { WayOut } from '../../advice/decide/wayOut.ts';
 import type { MemberReport } from '../../cluster/decide/memberReports.ts';
 import type { CheckedUpgrade, Hop } from '../tasks.ts';
 import { type LadderFacts, plainHop } from './hop.ts';

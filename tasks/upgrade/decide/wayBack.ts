@@ -1,10 +1,10 @@
 /** Chooses how a cluster returns to the old release after a halt, and names the point of no return. Pure. */
 
 import type { UpgradeRecord } from '#model/record/record.ts';
+import type { WayOut } from '#model/reports/wayOut.ts';
 import { whyNoWayBack } from '#model/versions/hops.ts';
 import { latestPatch } from '#model/versions/minors.ts';
 import { isOlderMinor, parseMinor } from '#model/versions/versions.ts';
-import type { WayOut } from '../../advice/decide/wayOut.ts';
 import type { MemberReport } from '../../cluster/decide/memberReports.ts';
 import type { Hop } from '../tasks.ts';
 import { planLadder } from './ladder.ts';

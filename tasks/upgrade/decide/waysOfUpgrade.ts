@@ -2,8 +2,9 @@
 
 import { isOfHolder } from '#model/record/lockHolder.ts';
 import type { UpgradeRecord } from '#model/record/record.ts';
+import type { WayOut } from '#model/reports/wayOut.ts';
 import { compareVersions, isOlderMinor } from '#model/versions/versions.ts';
-import { buildResumeInput, type HaltFacts, type WayOut } from '../../advice/decide/wayOut.ts';
+import { buildResumeInput, type HaltFacts } from '../../advice/decide/wayOut.ts';
 import { isSwitchedOff } from '../../cluster/decide/clusterPicture.ts';
 import { listVoters } from '../../cluster/decide/memberReports.ts';
 import { rebalancingWarning } from './hop.ts';

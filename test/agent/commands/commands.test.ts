@@ -50,7 +50,7 @@ function agent(told = tokens): CommandReceiver {
       },
     },
     // No test here sends a command of an upgrade.
-    upgrade: partly({ disk: { member: () => null } }),
+    upgrade: partly({ identity: { instanceId: 'i-1' }, disk: { member: () => null } }),
     adoption: partly({}),
     tuning: { current: () => null, isPending: () => false },
     drills: partly({}),

@@ -63,7 +63,12 @@ test('an unexpected error is delivered as a fault, also if the ledger cannot be 
   await send({ taskToken: 'one' });
   for (const name of readdirSync(join(state, 'ledger'))) mkdirSync(join(state, 'ledger', `${name}.new`));
   fail(new Error('no memory'));
-  expect(await outcome()).toEqual({ status: 'failed', fault: 'CommandFailed', cause: 'the agent failed: no memory' });
+  expect(await outcome()).toEqual({
+    status: 'failed',
+    fault: 'CommandFailed',
+    cause: 'the agent failed: no memory',
+    facts: { code: 'command-failed', member: 'i-1' },
+  });
 });
 
 test('on a full root volume, commands that only read are answered and fenced, and others are rejected', async () => {

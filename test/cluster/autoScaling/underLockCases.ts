@@ -2,7 +2,6 @@
 
 import { afterEach, expect, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
-import { splitSummary } from '../../../tasks/executions/decide/explainError.ts';
 import { eventually, succeeds, type TestCluster } from '../support/cluster.ts';
 import { migrate, redrive, rotate, startUpgrade, stop, upgrade } from '../support/executions.ts';
 import { groupOf, listUsedZones, settled, terminate } from '../support/group.ts';
@@ -107,8 +106,9 @@ test('a downgrade suspends the rebalancing, and after a loss advises the abandon
   cluster = await createdWith(newer, 3, 30);
   void beforeState(cluster.localAws, afterFirst, () => lose(newer));
   const { cause = '' } = await upgrade(cluster, { to: older });
-  expect(splitSummary(cause).summary).toMatch(/i-\w+ was lost.*"abandon"/);
-  expect(splitSummary(cause).summary).not.toContain('Redrive');
+  const [summary] = cause.split(' Details: ');
+  expect(summary).toMatch(/i-\w+ was lost.*"abandon"/);
+  expect(summary).not.toContain('Redrive');
   expect((await groupOf(cluster)).suspended).toEqual(['AZRebalance']);
   await succeeds(upgrade(cluster, { action: 'abandon' }));
   expect((await groupOf(cluster)).suspended).toEqual([]);

@@ -6,6 +6,7 @@ import { Readable } from 'node:stream';
 import { type PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
 import { type HistoryEvent, SFNClient } from '@aws-sdk/client-sfn';
 import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals';
+import { toAmend } from '#model/reports/wayOut.ts';
 import type { Result } from '../../../infra/cli/operations/execute.ts';
 import { describeClientEffects } from '../../../tasks/recovery/decide/clientEffects.ts';
 import type { RecoveryPlan } from '../../../tasks/recovery/tasks.ts';
@@ -96,11 +97,11 @@ describe('recover', () => {
   });
 
   test('ends a refusal with the option that fixes it', async () => {
-    const cause =
-      'too large. To restore it anyway, add "ignore": ["space"] (runbook: docs/runbook.md#preflight-failed)';
-    ending({ status: 'FAILED', outcome: 'Recovery refused', error: 'PreflightFailed', cause });
+    const ways = [toAmend('restore it anyway', { ignore: ['space'] })];
+    const failure = { error: 'PreflightFailed', code: 'preflight-failed', text: 'too large', ways } as const;
+    ending({ status: 'FAILED', outcome: 'Recovery refused', ...failure });
     const { code, text, lastLine } = await runCommand('recover --yes', 'terminal');
-    expect(text).toMatch(/add --ignore space\..*runbook preflight-failed/);
+    expect(text).toMatch(/runbook preflight-failed.* recover .*--ignore space /);
     expect([code, lastLine]).toEqual([1, expect.stringMatching(/^Refused/)]);
   });
 

@@ -27,7 +27,10 @@ function failIn(failing: string, error: string): void {
 
 test.each([second, third])('a failure names the silent %s, which is not needed once it is given up', async (silent) => {
   failIn(silent, 'TimeoutError');
-  await expect(readGroups()).rejects.toThrow(new RegExp(`^${silent} does not answer.*#region-not-answering`));
+  await expect(readGroups()).rejects.toMatchObject({
+    message: expect.stringMatching(`^${silent} does not answer`),
+    facts: { code: 'region-not-answering' },
+  });
   answer(recordWith({ 'given-up': { regions: [silent] } }));
   expect((await readGroups()).map(({ region }) => region)).toEqual([home, silent === second ? third : second]);
 });

@@ -3,6 +3,7 @@ import { expect, jest, test } from '@jest/globals';
 import { documents } from '../../../infra/local/aws/wire/documents.ts';
 import { handler } from '../../../tasks/bootstrap/index.ts';
 import { findInstances, markCreated, readClusterRecord, writeBootstrapRecord } from '../../../tasks/bootstrap/steps.ts';
+import { rethrowExplained } from '../explained.ts';
 import {
   at,
   deny,
@@ -37,7 +38,9 @@ const membership = { clusterId: 'c', etcdVersion: '3.5.36', members: [one], lead
 const mark = (execution: string) => markCreated({ execution, membership });
 const run = (task: string, input: object) => {
   jest.spyOn(process.stdout, 'write').mockReturnValue(true);
-  return handler({ task, input: { execution, ...input }, state: 'State', redrives: 0, execution });
+  return handler({ task, input: { execution, ...input }, state: 'State', redrives: 0, execution }).catch(
+    rethrowExplained,
+  );
 };
 
 test('the deadline for the instances counts from the start of an execution for this cluster', async () => {

@@ -2,11 +2,11 @@
 import { expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
 import type { CallFailure } from '#model/reports/failedCalls.ts';
+import type { WayOut } from '#model/reports/wayOut.ts';
 import type { Description } from '../../../agent/protocol.ts';
 import { findWaysOut } from '../../../infra/cli/status/problems/haltedOperation.ts';
 import { readStatus } from '../../../infra/cli/status/read/readStatus.ts';
 import { describeService } from '../../../infra/cli/status/verdict/clientService.ts';
-import type { WayOut } from '../../../tasks/advice/decide/wayOut.ts';
 import { listWaysOut } from '../../../tasks/halts/decide/chooseWays.ts';
 import { readHaltFacts } from '../../../tasks/halts/haltFacts.ts';
 import { stubVariable } from '../../environment.ts';

@@ -180,9 +180,10 @@ test('an operation that has lost the majority does not wait, and does not contin
   await given({ lock: open });
   setAgents(silent);
   for (const id of ['i-1', 'i-2']) instance(id, 'terminated');
-  const { name, message } = await run('findLoss', symptom).catch((error) => error);
+  const { name, message, code } = await run('findLoss', symptom).catch((error) => error);
   expect([name, message]).toEqual(['InstanceLost', expect.stringContaining('no quorum')]);
-  expect(await run('findLoss', { ...symptom, failure: { Error: name, Cause: message } })).toEqual({ continues: false });
+  const Cause = JSON.stringify({ errorMessage: 'noise', code });
+  expect(await run('findLoss', { ...symptom, failure: { Error: name, Cause } })).toEqual({ continues: false });
 });
 
 test('members of terminating instances count for the quorum while they run', async () => {

@@ -14,6 +14,7 @@ import { handler as upgradeHandler } from '../../../tasks/upgrade/index.ts';
 import { answerCommands, setAgents } from '../../fakes/agents.ts';
 import { pass, skipPauses } from '../../fakes/time.ts';
 import { type GitHub, useGitHub } from '../../releases/gitHub.ts';
+import { rethrowExplained } from '../explained.ts';
 import { describedExecution, items, localAws, record, useLocalCluster } from '../localCluster.ts';
 import { createGroup } from '../localTasks.ts';
 
@@ -177,7 +178,7 @@ export function run<Name extends TaskName>(
     functions.find(([name]) => (operation ? name === operation : task in operations[name])) ?? functions[0];
   changes.length = 0;
   const event = { task, input: { ...held, ...input }, state: 'State', redrives: 0, execution: held.execution };
-  return handler({ ...event, ...caller }) as Promise<Tasks[Name]['output']>;
+  return handler({ ...event, ...caller }).catch(rethrowExplained) as Promise<Tasks[Name]['output']>;
 }
 
 /** Runs a task, and again a second later: it must return the same, and only renew the lease. */

@@ -1,9 +1,7 @@
 /** What counts as an operator's stop. test/cluster/maintenance/maintenanceStopCases.ts stops real executions. */
 import { expect, test } from '@jest/globals';
 import type { UpgradeRecord } from '#model/record/record.ts';
-import { detailsMark } from '#model/reports/faults.ts';
-import { summarizeHalt } from '../../../tasks/advice/decide/haltSummary.ts';
-import { explain, namesStop } from '../../../tasks/executions/decide/explainError.ts';
+import { isStop, toFailure } from '../../../tasks/executions/decide/explainError.ts';
 import { type StopFacts, stopInForce } from '../../../tasks/maintenance/decide/stops.ts';
 import { partly } from '../../partly.ts';
 
@@ -29,19 +27,16 @@ test.each<[string, boolean, Partial<StopFacts>]>([
 });
 
 const ofNested = (ended: object) =>
-  explain({ Error: 'States.TaskFailed', Cause: JSON.stringify({ ExecutionArn: 'arn:nested', ...ended }) });
+  toFailure({ Error: 'States.TaskFailed', Cause: JSON.stringify({ ExecutionArn: 'arn:nested', ...ended }) });
 
 test.each([
   [{ Status: 'ABORTED' }, true],
   [{ Status: 'ABORTED', Error: 'Harm', Cause: 'the application fails' }, true],
   [{ Status: 'FAILED', Error: 'MemberNotHealthy', Cause: 'it hangs' }, false],
   [{ Status: 'TIMED_OUT' }, false],
-])('a hop that ends with %j is a stop, also for the parent of its upgrade: %s', (ended, isStop) => {
-  const { error, cause } = ofNested(ended);
-  const earlierWording = `${cause}. The operation lock stays held`;
-  const summary = summarizeHalt('arn:etcd-RollingUpgrade:mine', { error, cause }, { lock: undefined });
-  for (const Cause of [earlierWording, `${summary}${detailsMark}${earlierWording}`]) {
-    const ofUpgrade = ofNested({ Status: 'FAILED', Error: error, Cause });
-    expect([cause, Cause, ofUpgrade.cause].map(namesStop)).toEqual([isStop, isStop, isStop]);
-  }
+])('a hop that ends with %j is a stop: %s', (ended, expected) => expect(isStop(ofNested(ended))).toBe(expected));
+
+test('a stop is not ruled out if only the sentence of a halted upgrade is known', () => {
+  const { error, text } = ofNested({ Status: 'ABORTED' });
+  expect(isStop(ofNested({ Status: 'FAILED', Error: error, Cause: text }))).toBe(true);
 });

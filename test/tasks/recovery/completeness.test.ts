@@ -1,10 +1,10 @@
 /** A recovery claims only the writes that its data has, and stops for the evidence that lost voters took further ones. */
 
 import { beforeEach, describe, expect, test } from '@jest/globals';
-import { handler } from '../../../tasks/recovery/index.ts';
 import { readUnrecordedQuorum } from '../../../tasks/recovery/planning/lostVoters.ts';
 import type { RecoveryPlan, RecoveryReport } from '../../../tasks/recovery/tasks.ts';
 import { stubVariable } from '../../environment.ts';
+import { recoveryHandler as handler } from '../explained.ts';
 import {
   at,
   clearRecord,

@@ -5,11 +5,11 @@ import { updateRecordedData } from '#model/data/memberData.ts';
 import { formatBackupDataKey } from '#model/formats/archive.ts';
 import { formatDoubtKey } from '#model/formats/doubts.ts';
 import { describeShortfalls } from '#model/rules/restoredCluster.ts';
-import { handler } from '../../../tasks/recovery/index.ts';
 import { beginInvocation } from '../../../tasks/recovery/restoring/functionTime.ts';
 import type { RecoveryPlan } from '../../../tasks/recovery/tasks.ts';
 import { stubVariable } from '../../environment.ts';
 import { onTestFinished } from '../../jest/lifecycle.ts';
+import { recoveryHandler as handler } from '../explained.ts';
 import { at, execution, fault, held, item, lock, member, ms, now, one, record, two } from '../localCluster.ts';
 import { fakeEtcd, restorableArchive } from './fakeEtcd.ts';
 import {

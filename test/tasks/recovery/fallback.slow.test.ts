@@ -6,8 +6,8 @@ import { formatDoubtKey } from '#model/formats/doubts.ts';
 import { isReplaced, loadAttempts } from '#model/rules/recovery.ts';
 import { backupsJson } from '../../../infra/cli/backups/text.ts';
 import { findState } from '../../../tasks/recovery/choosing/chooseState.ts';
-import { handler } from '../../../tasks/recovery/index.ts';
 import { stubVariable } from '../../environment.ts';
+import { recoveryHandler as handler } from '../explained.ts';
 import { at, deny, execution, fault, held, item, lock, ms, one, record } from '../localCluster.ts';
 import { fakeEtcd, restorableArchive } from './fakeEtcd.ts';
 import {

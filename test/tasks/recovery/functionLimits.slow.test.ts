@@ -1,7 +1,7 @@
 /** A function with too little memory says what to raise, and never keeps a cluster from starting. */
 import { afterEach, expect, test } from '@jest/globals';
-import { handler } from '../../../tasks/recovery/index.ts';
 import { stubVariable } from '../../environment.ts';
+import { recoveryHandler as handler } from '../explained.ts';
 import { at, execution, record } from '../localCluster.ts';
 import { fakeEtcd, restorableArchive } from './fakeEtcd.ts';
 import { archived, useLocalArchive } from './localArchive.ts';

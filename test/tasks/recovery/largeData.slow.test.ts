@@ -1,9 +1,9 @@
 /** How often a recovery reads a backup, and what it does with a state that the function cannot test. */
 import { expect, jest, test } from '@jest/globals';
-import { handler } from '../../../tasks/recovery/index.ts';
 import { beginInvocation } from '../../../tasks/recovery/restoring/functionTime.ts';
 import { stubVariable } from '../../environment.ts';
 import { onTestFinished } from '../../jest/lifecycle.ts';
+import { recoveryHandler as handler } from '../explained.ts';
 import { at, execution, fault, held, item, localAws, lock, member, one, record } from '../localCluster.ts';
 import { fakeEtcd, restorableArchive } from './fakeEtcd.ts';
 import { archived, backup, put, useLocalArchive } from './localArchive.ts';

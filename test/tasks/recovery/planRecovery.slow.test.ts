@@ -3,11 +3,11 @@ import { buffer } from 'node:stream/consumers';
 import { beforeEach, expect, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
 import { openObject } from '../../../tasks/aws/objects.ts';
-import { handler as run } from '../../../tasks/recovery/index.ts';
 import { handler } from '../../../tasks/recovery/planning/planRecovery.ts';
 import { stubVariable } from '../../environment.ts';
 import { skipPauses } from '../../fakes/time.ts';
 import { expiredClientWarning, recordExpiredClient } from '../expiredClient.ts';
+import { recoveryHandler as run } from '../explained.ts';
 import { at, deny, execution, fault, instance, lock, member, now, one, record, three, two } from '../localCluster.ts';
 import { fakeEtcd, restorableArchive } from './fakeEtcd.ts';
 import {

@@ -15,7 +15,6 @@ import { hashFileContent } from '../../../agent/host/checksums.ts';
 import { restoreStored } from '../../../agent/restore/storedData.ts';
 import { resolveEtcdctl, resolveEtcdutl } from '../../../infra/local/etcd/resolve.ts';
 import { openObject } from '../../../tasks/aws/objects.ts';
-import { handler } from '../../../tasks/recovery/index.ts';
 import { importSnapshot } from '../../../tasks/recovery/restoring/importSnapshot.ts';
 import { startEtcd } from '../../agent/etcdServer.ts';
 import { eventually } from '../../cluster/support/cluster.ts';
@@ -24,6 +23,7 @@ import { newFolder } from '../../folders.ts';
 import { isAll, testInAll } from '../../inAll.ts';
 import { onTestFinished } from '../../jest/lifecycle.ts';
 import { ownAddress } from '../../loopback.ts';
+import { recoveryHandler as handler } from '../explained.ts';
 import { backup, bucket, put, useLocalArchive } from './localArchive.ts';
 import { linkRelease } from './snapshotSource.ts';
 

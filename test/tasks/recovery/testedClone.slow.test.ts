@@ -2,8 +2,8 @@
 
 import { expect, jest, test } from '@jest/globals';
 import { describeCloneAge, describeShortfalls } from '#model/rules/restoredCluster.ts';
-import { handler } from '../../../tasks/recovery/index.ts';
 import { stubVariable } from '../../environment.ts';
+import { recoveryHandler as handler } from '../explained.ts';
 import { at, execution, item, ms, record } from '../localCluster.ts';
 import { fakeEtcd, restorableArchive } from './fakeEtcd.ts';
 import { offerRelease, part, useLocalArchive } from './localArchive.ts';

@@ -87,7 +87,7 @@ describe.each(['SendCommand', 'GetCommandInvocation'])('a throttled %s', (operat
 
 test('a failed command reports the last 500 characters of its stderr', async () => {
   answer({ GetCommandInvocation: { Status: 'Failed', StandardErrorContent: `start${'x'.repeat(500)}` } });
-  await expect(send()).rejects.toThrow(/stderr: x{500} /);
+  await expect(send()).rejects.toThrow(/stderr: x{500}$/);
 });
 
 test('the region of an instance is read once, and an unknown instance is expected in the home region', async () => {

@@ -5,7 +5,7 @@ import { isStopped } from '../../../../tasks/cluster/decide/clusterPicture.ts';
 import { dryRunPrefix } from '../../executions/names.ts';
 import { inCommandWords, type Typed } from '../../operations/advice.ts';
 import { waysOutLines } from '../../operations/text.ts';
-import { listWayLines } from '../../operations/waysOut.ts';
+import { listHaltLines } from '../../operations/waysOut.ts';
 import { paint, type Style } from '../../shared/colour.ts';
 import { type Outcome, paragraphs, sentence, wrapped } from '../../shared/form.ts';
 import { commandLine } from '../../shared/options.ts';
@@ -70,7 +70,7 @@ export function statusOutcome(
     ),
     isVerbose ? detailLines(quiet) : overdueLines(facts),
     findingLines(facts, problems, typed),
-    waysOutLines(listWayLines(facts, typed)),
+    waysOutLines(listHaltLines(facts, typed)),
   );
   return { details: details.map(withoutMilliseconds), result: `${paint(verdictStyles[level], word)}: ${text}` };
 }

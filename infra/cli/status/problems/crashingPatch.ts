@@ -1,7 +1,7 @@
 /** Advises the return from a patch release on which members crash. Unlike a recovery, it keeps every write. Pure. */
 
 import type { Problem } from '#model/reports/problems.ts';
-import { formatWays, type WayOut } from '../../../../tasks/advice/decide/wayOut.ts';
+import { formatWays, type WayOut } from '#model/reports/wayOut.ts';
 import { buildWaitForRegions, listRecoveryWithout } from '../../../../tasks/advice/decide/waysWithoutRegion.ts';
 import { assessCluster } from '../../../../tasks/cluster/decide/clusterPicture.ts';
 import { listReports } from '../../../../tasks/cluster/decide/instanceFacts.ts';

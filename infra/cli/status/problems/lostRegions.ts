@@ -1,7 +1,7 @@
 /** Reports the regions that do not answer or were given up, and the ways back to full strength. Pure. */
 
 import type { Problem } from '#model/reports/problems.ts';
-import { formatWays, type WayOut } from '../../../../tasks/advice/decide/wayOut.ts';
+import { formatWays, type WayOut } from '#model/reports/wayOut.ts';
 import {
   buildGivingUp,
   chooseRemainder,

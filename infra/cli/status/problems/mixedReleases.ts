@@ -1,7 +1,7 @@
 /** The ways to one release of etcd, and back to the v2 API, after an upgrade was abandoned. Pure. */
 
+import type { WayOut } from '#model/reports/wayOut.ts';
 import { compareVersions } from '#model/versions/versions.ts';
-import type { WayOut } from '../../../../tasks/advice/decide/wayOut.ts';
 import type { StatusFacts } from '../facts.ts';
 import { listWaysToV2Api } from './v2Api.ts';
 

@@ -1,6 +1,6 @@
 /** Reports a v2 API that an unfinished upgrade has left off. The operator may want that, so it is no problem. Pure. */
 
-import { formatWays, type WayOut } from '../../../../tasks/advice/decide/wayOut.ts';
+import { formatWays, type WayOut } from '#model/reports/wayOut.ts';
 import { listReports } from '../../../../tasks/cluster/decide/instanceFacts.ts';
 import { buildV2Return, findReleaseWithoutV2Api } from '../../../../tasks/upgrade/decide/v2Api.ts';
 import type { StatusFacts, Warning } from '../facts.ts';

@@ -1,7 +1,8 @@
 /** The ways out while no operation has halted: back to a quorum, or on without a region. Pure. */
 
 import { isDormant } from '#model/record/dormant.ts';
-import { buildWait, type WayOut } from '../../../../tasks/advice/decide/wayOut.ts';
+import type { WayOut } from '#model/reports/wayOut.ts';
+import { buildWait } from '../../../../tasks/advice/decide/wayOut.ts';
 import {
   buildWaitForQuorum,
   isWithoutOwnQuorum,

@@ -2,9 +2,9 @@
 
 import { SFNClient } from '@aws-sdk/client-sfn';
 import { readEnd } from '../../../../tasks/aws/executions.ts';
+import { readExplanation } from '../../../../tasks/executions/readFailure.ts';
 import { readHaltedOperation } from '../../../../tasks/halts/haltedOperation.ts';
 import { readActivity } from '../../executions/activity.ts';
-import { splitCause } from '../../operations/failure.ts';
 import type { InstanceFacts, StatusFacts } from '../facts.ts';
 import { findOperationWait } from './operationWait.ts';
 
@@ -16,10 +16,18 @@ export async function readOperation(
 ): Promise<Pick<StatusFacts, 'activity' | 'wait' | 'haltCause' | 'halted'>> {
   if (lock?.holder === undefined) return {};
   if (holderEnded) {
-    const [ended, halted] = await Promise.all([readEnd(lock.holder).catch(() => null), readHaltedOperation(lock)]);
-    return { halted, ...(ended?.cause && { haltCause: splitCause(ended.status ?? '', ended.cause).text }) };
+    const [haltCause, halted] = await Promise.all([
+      readCause(lock.holder).catch(() => null),
+      readHaltedOperation(lock),
+    ]);
+    return { halted, ...(haltCause && { haltCause }) };
   }
   const activity = await readActivity(new SFNClient({ maxAttempts: 1 }), lock.holder, lock.bake).catch(() => null);
   const wait = findOperationWait({ lock, instances, drained });
   return { ...(activity && { activity }), ...(wait && { wait }) };
+}
+
+async function readCause(execution: string): Promise<string | undefined> {
+  const { status, error, cause } = (await readEnd(execution)) ?? {};
+  return status === 'FAILED' ? ((await readExplanation(execution, error))?.text ?? cause) : cause;
 }

@@ -1,7 +1,7 @@
 /** Says what is running, and whether the operator must act. Pure. */
 
+import type { WayOut } from '#model/reports/wayOut.ts';
 import { describeHeldLock } from '../../../../tasks/advice/decide/haltSummary.ts';
-import type { WayOut } from '../../../../tasks/advice/decide/wayOut.ts';
 import { nameAlarms } from '../../../../tasks/cluster/decide/alarmStates.ts';
 import { canResumeByRedrive } from '../../../../tasks/executions/decide/redriveRules.ts';
 import { formatCommand } from '../commands.ts';

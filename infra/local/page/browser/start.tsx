@@ -1,8 +1,9 @@
 /** The dialog that starts an operation: its choice, its fields with their JSON, and then its plan. */
 
 import { useState } from 'preact/hooks';
+import { formatInput, type WayOut } from '#model/reports/wayOut.ts';
 import { describeNewStart } from '../../../../tasks/advice/decide/haltSummary.ts';
-import { formatInput, omitFields, type WayOut } from '../../../../tasks/advice/decide/wayOut.ts';
+import { omitFields } from '../../../../tasks/advice/decide/wayOut.ts';
 import { type HeldLock, isKept } from '../heldLock.ts';
 import { shortName, titleOfMachine } from '../titles.ts';
 import type { MembersView, StateMachineView } from '../views.ts';

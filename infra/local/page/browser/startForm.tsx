@@ -1,7 +1,7 @@
 /** The form of one state machine. If its input can change the cluster, Start appears only below the plan of the same input. */
 
 import { useState } from 'preact/hooks';
-import { formatInput } from '../../../../tasks/advice/decide/wayOut.ts';
+import { formatInput } from '#model/reports/wayOut.ts';
 import { isTooDeep } from '../../../../tasks/input/nesting.ts';
 import { dryRunPrefix } from '../../../cli/executions/names.ts';
 import { parseFields, readsOnly } from '../titles.ts';

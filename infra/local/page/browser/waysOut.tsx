@@ -1,6 +1,7 @@
 /** The ways out. A button only opens the form, so that the operator reads the plan before the start. */
 
-import { isUnlock, type WayOut } from '../../../../tasks/advice/decide/wayOut.ts';
+import type { WayOut } from '#model/reports/wayOut.ts';
+import { isUnlock } from '../../../../tasks/advice/decide/wayOut.ts';
 import { formatCommand } from '../commands.ts';
 import type { UpkeepView } from '../views.ts';
 import { Button, CopyButton } from './button.tsx';

@@ -1,6 +1,5 @@
 /** Words for statuses and times, so that the page never relies on colour alone. Pure. */
 
-import { splitSummary, withoutLockAdvice } from '../../../../tasks/executions/decide/explainError.ts';
 import { isTooDeep } from '../../../../tasks/input/nesting.ts';
 import { stateNames } from '../../../../workflows/states/stateNames.ts';
 import { durationText } from '../../../cli/shared/text.ts';
@@ -66,29 +65,22 @@ export function stateLabel(state: StateProgress): string {
  * change.
  */
 export function statusLine(view: ExecutionView): string {
-  const { status, error, cause, startDate, stopDate, isDryRun } = view;
+  const { status, error, cause, explanation, startDate, stopDate, isDryRun } = view;
   if (executionStatus(status) === 'running') return describePlace(view);
   const took = startDate && stopDate ? ` after ${durationText(Date.parse(stopDate) - Date.parse(startDate))}` : '';
   if (view.missed !== undefined) return view.missed;
   if (view.onlyRead !== undefined) return view.onlyRead;
   if (status === 'SUCCEEDED') return isDryRun ? 'Dry run: nothing was changed' : `${describeSuccess(view)}${took}`;
-  const { summary, details } = splitSummary(cause ?? '');
-  if (view.isRefused) return `Refused: ${details}`;
-  if (summary !== null && status === 'FAILED') return removeAdvice(summary);
+  if (view.isRefused) return `Refused: ${explanation?.text ?? cause}`;
+  if (explanation?.finding !== undefined)
+    return `${view.parent === null ? 'Halted' : 'Failed'}: ${explanation.finding}.`;
   const why = [cause?.startsWith(error ?? '') ? null : error, cause].filter(Boolean).join(': ');
   return `${describePlace(view)}${took}${why ? `. ${why}` : ''}`;
 }
 
-/** Returns the first sentence of a halt's summary. The page has the advice that applies now. */
-function removeAdvice(summary: string): string {
-  // The quoted name of an alarm can contain a full stop.
-  return /^((?:"[^"]*"|[^"])*?\.) /s.exec(summary)?.[1] ?? summary;
-}
-
 /** Returns the details of a halt, without its advice; null for other ends, whose status line has the whole cause. */
-export function findHaltCause({ status, cause, isRefused }: ExecutionView): string | null {
-  const { summary, details } = splitSummary(cause ?? '');
-  return status !== 'FAILED' || summary === null || isRefused ? null : withoutLockAdvice(details);
+export function findHaltCause({ explanation, isRefused }: ExecutionView): string | null {
+  return explanation?.finding === undefined || isRefused ? null : explanation.text;
 }
 
 /** Returns the status with the states in which the execution runs, or has ended. */

@@ -23,12 +23,18 @@ test('heartbeats and outcomes carry the token, and a cause has at most 32,768 ch
   const cause = 'a'.padEnd(32_768, 'b');
   expect(await heartbeat('t')).toBe(true);
   await finish('t', succeeded);
-  await finish('t', { status: 'failed', fault: 'CommandFailed', cause: `${cause}c` });
+  await finish('t', { status: 'failed', fault: 'CommandFailed', cause: `${cause}c`, facts: { member: 'i-1' } });
   expect(call.mock.calls).toEqual([
     ['states', 'SendTaskHeartbeat', { taskToken: 't' }],
     ['states', 'SendTaskSuccess', { taskToken: 't', output: '{"a":1}' }],
-    ['states', 'SendTaskFailure', { taskToken: 't', error: 'CommandFailed', cause }],
+    [
+      'states',
+      'SendTaskFailure',
+      { taskToken: 't', error: 'CommandFailed', cause: expect.stringMatching(/^.{1,32768}$/) },
+    ],
   ]);
+  const sent = (call.mock.lastCall as unknown[])[2] as { cause: string };
+  expect(JSON.parse(sent.cause)).toEqual({ errorMessage: expect.stringMatching(/^ab+\.\.\.b+c$/), member: 'i-1' });
 });
 
 test.each(['TaskTimedOut', 'TaskDoesNotExist', 'InvalidToken'])('after %s the task no longer waits', async (code) => {

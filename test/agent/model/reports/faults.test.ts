@@ -1,7 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
-import { Fault, faults, isFaultName } from '#model/reports/faults.ts';
+import { getHeading } from '#model/reports/codes.ts';
+import { Fault, faults, formatFault, isFaultName } from '#model/reports/faults.ts';
 import { headings } from '#model/reports/headings.ts';
 import { runbookAnchors } from '../../../runbook.ts';
 
@@ -14,29 +15,28 @@ const sources = ['agent', 'tasks', 'workflows', 'infra']
   .map((file) => readFileSync(join(project, file), 'utf8'))
   .join('\n');
 
+const format = ({ message, facts }: Fault) => formatFault({ text: message, ...facts });
+
 describe('a fault', () => {
   test.each(Object.entries(faults))(
     '%s is explained in the runbook and thrown in the sources',
-    (name, { meaning, runbook }) => {
-      expect(meaning).toMatch(/^(etcd|[A-Z]).*\.$/);
-      expect(runbookAnchors).toContain(runbook);
+    (name, { meaning, code }) => {
+      expect(meaning).toMatch(/^\w.*[^.]$/);
+      expect(runbookAnchors).toContain(getHeading(code));
       expect(sources.includes(`'${name}'`)).toBe(true);
     },
   );
 
   test('has its literal name and points to the runbook', () => {
     const fault = new Fault('LockHeld', 'another has it', { cause: 'why' });
-    expect(fault).toMatchObject({
-      name: 'LockHeld',
-      message: 'another has it (runbook: docs/runbook.md#lock-held)',
-      cause: 'why',
-    });
+    expect(fault).toMatchObject({ name: 'LockHeld', cause: 'why' });
+    expect(format(fault)).toBe('another has it (runbook: docs/runbook.md#lock-held)');
     expect(fault).toBeInstanceOf(Error);
   });
 
   test('that quotes other faults names only its own heading of the runbook', () => {
     const refusal = new Fault('LockHeld', 'another has it');
-    const { message } = new Fault('PreflightFailed', `a: ${refusal.message}; b: ${refusal.message}`);
+    const message = format(new Fault('PreflightFailed', `a: ${refusal.message}; b: ${refusal.message}`));
     expect(message).toBe('a: another has it; b: another has it (runbook: docs/runbook.md#preflight-failed)');
   });
 

@@ -49,10 +49,11 @@ test('the report of a halted upgrade has the error, cause, member, runbook headi
   const upgrade = new SimulatedUpgrade().begun().hop(patch, 0, 2).member(first, '3.5.36', 800, 5);
   upgrade.step('entered', 'Upgrade the member', { next: { member: second } });
   upgrade.step('left', 'Upgrade the member', { failure: {} }).step('entered', 'Upgrade halted with the lock held');
-  const cause = `${second} did not start (runbook: docs/runbook.md#member-not-upgraded). The operation lock stays held: start RollingUpgrade with action resume, rollBack or abandon (runbook: docs/runbook.md#upgrade-halted)`;
-  const report = reportOf(execution, upgrade.progress, { status: 'FAILED', error: 'MemberNotUpgraded', cause }, 12_000);
+  const failure = { error: 'MemberNotUpgraded', code: 'member-not-upgraded', text: `${second} did not start` } as const;
+  const report = reportOf(execution, upgrade.progress, { status: 'FAILED', cause: 'Halted', ...failure }, 12_000);
   expect(report.failure).toEqual({
     error: 'MemberNotUpgraded',
+    code: 'member-not-upgraded',
     cause: `${second} did not start`,
     member: second,
     runbook: ['member-not-upgraded', 'upgrade-halted'],
@@ -80,8 +81,9 @@ test('the report of a halted upgrade has the error, cause, member, runbook headi
 
 test('the report of a refused upgrade states that nothing was changed, without ways to continue', () => {
   const upgrade = new SimulatedUpgrade().step('entered', 'Plan the upgrade').step('entered', 'Upgrade refused');
-  const cause = `cluster night: ${leader} is not healthy (runbook: docs/runbook.md#preflight-failed)`;
-  const report = reportOf(execution, upgrade.progress, { status: 'FAILED', error: 'PreflightFailed', cause }, 2_000);
+  const cause = `cluster night: ${leader} is not healthy`;
+  const failure = { error: 'PreflightFailed', code: 'preflight-failed', text: cause, member: leader } as const;
+  const report = reportOf(execution, upgrade.progress, { status: 'FAILED', ...failure }, 2_000);
   expect(report.failure).toMatchObject({ member: leader, runbook: ['preflight-failed'], lockKept: false });
   expect(reportText(report)).toMatch(/^Refused: nothing was changed, after 2 s\n {2}Error +PreflightFailed\n/);
   expect(reportText(report)).not.toContain('To continue');

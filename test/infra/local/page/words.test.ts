@@ -33,6 +33,7 @@ const execution = (status: string, states: StateProgress[], changes: Partial<Exe
   output: null,
   error: null,
   cause: null,
+  explanation: null,
   purpose: null,
   nested: null,
   isRedrivable: false,

@@ -1,10 +1,10 @@
 /** The cluster and the faults of the tests in this folder. */
 
+import { formatWays } from '#model/reports/wayOut.ts';
 import { latestPatch } from '#model/versions/minors.ts';
 import { problemsOf } from '../../../../infra/cli/status/problems/findProblems.ts';
 import { findWaysOut } from '../../../../infra/cli/status/problems/haltedOperation.ts';
 import { warningsOf } from '../../../../infra/cli/status/warnings/findWarnings.ts';
-import { formatWays } from '../../../../tasks/advice/decide/wayOut.ts';
 import { createCluster, patching } from '../../../cluster/maintenance/maintainedCluster.ts';
 import { createAlarms, gated } from '../../../cluster/support/alarmGate.ts';
 import { statusOf, type TestCluster, type TestClusterOptions } from '../../../cluster/support/cluster.ts';

@@ -3,10 +3,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AutoScaling } from '@aws-sdk/client-auto-scaling';
 import { expect, test } from '@jest/globals';
+import type { WayOut } from '#model/reports/wayOut.ts';
 import { latestPatch } from '#model/versions/minors.ts';
 import { findWaysOut } from '../../../../infra/cli/status/problems/haltedOperation.ts';
 import { deployCluster } from '../../../../infra/local/start/deploy.ts';
-import type { WayOut } from '../../../../tasks/advice/decide/wayOut.ts';
 import { stateNames } from '../../../../workflows/states/stateNames.ts';
 import { createCluster, expectAtRest, readVersions } from '../../../cluster/maintenance/maintainedCluster.ts';
 import {

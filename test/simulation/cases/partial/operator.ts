@@ -1,11 +1,11 @@
 /** An operator who tries every way that `status` prints while the failures last, and takes one of them. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { formatWays } from '#model/reports/wayOut.ts';
 import { findProgrammingError } from '../../../../agent/host/errors.ts';
 import { problemsOf } from '../../../../infra/cli/status/problems/findProblems.ts';
 import { findWaysOut } from '../../../../infra/cli/status/problems/haltedOperation.ts';
 import { warningsOf } from '../../../../infra/cli/status/warnings/findWarnings.ts';
-import { formatWays } from '../../../../tasks/advice/decide/wayOut.ts';
 import { type AdvisedStart, listAdvisedStarts } from '../../../cluster/support/advisedStarts.ts';
 import { listAwsCommands, readStatusHere, runAws } from '../../../cluster/support/console.ts';
 import { stop } from '../../../cluster/support/executions.ts';

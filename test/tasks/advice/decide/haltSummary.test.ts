@@ -1,19 +1,22 @@
 import { randomUUID } from 'node:crypto';
 import { expect, test } from '@jest/globals';
 import type { LockRecord } from '#model/record/record.ts';
-import { detailsMark, faults } from '#model/reports/faults.ts';
-import { splitCause } from '../../../../infra/cli/operations/failure.ts';
+import { faults } from '#model/reports/faults.ts';
 import { summarizeFailedStep, summarizeHalt } from '../../../../tasks/advice/decide/haltSummary.ts';
 import type { HaltFacts } from '../../../../tasks/advice/decide/wayOut.ts';
 import { getMachineName } from '../../../../tasks/executions/decide/executionNames.ts';
-import { splitSummary } from '../../../../tasks/executions/decide/explainError.ts';
 import { listWaysOut } from '../../../../tasks/halts/decide/chooseWays.ts';
 import { partly } from '../../../partly.ts';
 
 const step = { position: 'member 2 of 3', instanceId: 'i-c8f6' };
 const arnOf = (machine: string, name = 'tonight') => `arn:aws:states:r:1:execution:etcd-main-${machine}:${name}`;
 
-function summarize(error: string, cause = '', holder = arnOf('RollingUpgrade'), lock: Partial<LockRecord> = { step }) {
+function summarize(
+  error: string,
+  member?: string,
+  holder = arnOf('RollingUpgrade'),
+  lock: Partial<LockRecord> = { step },
+) {
   const facts = partly<HaltFacts>({
     lock: { holder, token: 3, purpose: getMachineName(holder), ...lock },
     upgrade: { execution: holder, from: '3.5.31', to: '3.5.36', done: [] },
@@ -23,15 +26,15 @@ function summarize(error: string, cause = '', holder = arnOf('RollingUpgrade'), 
     reports: [],
     firing: [],
   });
-  return summarizeHalt(holder, { error, cause }, { lock: facts.lock, ways: listWaysOut(facts) });
+  return summarizeHalt(holder, { error, text: '', member }, { lock: facts.lock, ways: listWaysOut(facts) }).summary;
 }
 
 test.each([
-  ['InstanceNotReachable', 'the agent on i-c8f6 does not answer: /run/agent.sock', 'its agent'],
-  ['States.HeartbeatTimeout', '', 'its agent'],
-  ['InstanceNotReachable', 'Run Command did not reach the instance i-0aa1', 'the agent of i-0aa1'],
-])('a halt by %s begins with the member, the silent agent and Redrive', (error, cause, agent) =>
-  expect(summarize(error, cause)).toMatch(
+  ['InstanceNotReachable', 'i-c8f6', 'its agent'],
+  ['States.HeartbeatTimeout', undefined, 'its agent'],
+  ['InstanceNotReachable', 'i-0aa1', 'the agent of i-0aa1'],
+])('a halt by %s begins with the member, the silent agent and Redrive', (error, member, agent) =>
+  expect(summarize(error, member)).toMatch(
     new RegExp(
       `^Halted at member 2 of 3 \\(i-c8f6\\): ${agent} does not answer\\. .*Redrive.*no lost member is replaced`,
     ),
@@ -45,32 +48,27 @@ test.each([
   ['RecoverCluster', 'tonight', /start RecoverCluster with .*unlock/],
   ['RollingUpgrade', `maintenance-${randomUUID()}`, /Maintenance .* decides/],
 ])('a halt of %s %s offers only the way that works', (machine, name, way) => {
-  const summary = summarize('MemberNotHealthy', '', arnOf(machine, name));
+  const summary = summarize('MemberNotHealthy', undefined, arnOf(machine, name));
   expect(summary).toMatch(way);
   expect(summary.includes('Redrive')).toBe(way.source === 'Redrive');
 });
 
 test('an execution that has lost the lock offers no Redrive, and does not name the member of another', () =>
-  expect(summarize('LockHeld', '', arnOf('RollingUpgrade'), { holder: 'another', step })).not.toMatch(
+  expect(summarize('LockHeld', undefined, arnOf('RollingUpgrade'), { holder: 'another', step })).not.toMatch(
     /Redrive|i-c8f6/,
   ));
 
 test('a halt is explained although the lock cannot be read', () =>
-  expect(summarizeHalt(arnOf('RollingUpgrade'), { error: 'AwsUnavailable', cause: '' }, { lock: undefined })).toMatch(
-    /^Halted: a service of AWS failed[^.]*\. Run status/,
-  ));
+  expect(
+    summarizeHalt(arnOf('RollingUpgrade'), { error: 'AwsUnavailable', text: '' }, { lock: undefined }).summary,
+  ).toMatch(/^Halted: a service of AWS failed[^.]*\. Run status/));
 
 test.each([...Object.keys(faults), 'States.Timeout', 'TypeError'])(
-  'the commands read the same details with and without the summary of %s',
+  'the commands get the finding of %s without the advice',
   (error) => {
-    const details = `it failed.${detailsMark}none (runbook: docs/runbook.md#a). The operation lock stays held: start again`;
-    const summary = summarize(error);
-    const cause = `${summary}${detailsMark}${details}`;
-    expect(splitSummary(cause)).toEqual({ summary, details });
-    expect(splitCause('FAILED', cause)).toEqual({
-      ...splitCause('FAILED', details),
-      finding: expect.stringMatching(/^at member 2 of 3 \(i-c8f6\): [a-z]/),
-    });
+    const holder = arnOf('RollingUpgrade');
+    const { finding } = summarizeHalt(holder, { error, text: '' }, { lock: partly<LockRecord>({ holder, step }) });
+    expect(finding).toMatch(/^at member 2 of 3 \(i-c8f6\): [a-z](?!.*\. )/);
   },
 );
 
@@ -79,9 +77,8 @@ test.each([
   ['InstanceLost', false],
 ])('a hop that fails with %s leaves the advice to its upgrade, which may continue', (error, namesMember) => {
   const holder = arnOf('RollingUpgrade');
-  const summary = summarizeFailedStep(holder, { error, cause: '' }, partly<LockRecord>({ holder, step }));
+  const { summary } = summarizeFailedStep(holder, { error, text: '' }, partly<LockRecord>({ holder, step }));
   expect(summary).toMatch(/RollingUpgrade.*status/);
   expect(summary.includes('i-c8f6')).toBe(namesMember);
   expect(summary).not.toMatch(/Halted|Redrive/);
-  expect(splitSummary(`${summary}${detailsMark}lost`).details).toBe('lost');
 });

@@ -9,7 +9,7 @@ import { deriveCommandState } from '../../../../tasks/bootstrap/decide/commandSt
 import { searchInstances, searchRegions, toBootstrapMember } from '../../../../tasks/bootstrap/decide/members.ts';
 import { deriveRecordState, listMissingMembers } from '../../../../tasks/bootstrap/decide/recordState.ts';
 import { commandId } from '../../../../tasks/executions/decide/commandIds.ts';
-import { explain } from '../../../../tasks/executions/decide/explainError.ts';
+import { explain, toFailure } from '../../../../tasks/executions/decide/explainError.ts';
 import { forAll } from '../../../forAll.ts';
 
 const instance = fc.record({
@@ -205,18 +205,20 @@ describe('the explanation of a failure', () => {
   const unexpected = '(runbook: docs/runbook.md#unexpected-errors)';
   test.each<[string, string, string]>([
     ['MemberNotHealthy', '{"errorType":"MemberNotHealthy","errorMessage":"i-1 is late"}', late],
-    ['MemberNotHealthy', late, late],
-    ['LockHeld', '', 'Another operation holds the lock of this cluster. (runbook: docs/runbook.md#lock-held)'],
+    ['MemberNotHealthy', 'i-1 is late', late],
+    ['LockHeld', '', 'another operation holds the lock of this cluster (runbook: docs/runbook.md#lock-held)'],
     ['States.Timeout', '', `the state machine stopped and reported no cause ${unexpected}`],
     ['Lambda.Unknown', 'boom', `boom ${unexpected}`],
-  ])('%s %s', (error, Cause, cause) => expect(explain({ Error: error, Cause })).toEqual({ error, cause }));
+  ])('%s %s', (error, Cause, cause) =>
+    expect(explain(toFailure({ Error: error, Cause }))).toMatchObject({ error, cause }),
+  );
 
   test('always names a runbook heading and fits into a Fail state', () => {
     forAll(
       fc.string(),
       fc.oneof(fc.string(), fc.json(), fc.string({ minLength: 5_000, maxLength: 6_000 })),
       (error, Cause) => {
-        const { cause } = explain({ Error: error, Cause });
+        const { cause } = explain(toFailure({ Error: error, Cause }));
         expect(cause).toContain('docs/runbook.md#');
         expect(cause.length).toBeLessThan(4_100);
       },

@@ -2,11 +2,12 @@
 
 import { expect, test } from '@jest/globals';
 import type { LockRecord, RegionChangeRecord, UpgradeRecord } from '#model/record/record.ts';
+import { formatWays } from '#model/reports/wayOut.ts';
 import { formatCommand } from '../../../../infra/cli/operations/advice.ts';
 import { requestOf } from '../../../../infra/cli/operations/request.ts';
 import { describeHalt } from '../../../../infra/cli/status/problems/haltedOperation.ts';
 import { summarizeHalt } from '../../../../tasks/advice/decide/haltSummary.ts';
-import { formatWays, type HaltFacts } from '../../../../tasks/advice/decide/wayOut.ts';
+import type { HaltFacts } from '../../../../tasks/advice/decide/wayOut.ts';
 import { type MemberSurvey, toReports } from '../../../../tasks/cluster/decide/clusterFacts.ts';
 import { toSeenCluster } from '../../../../tasks/cluster/decide/clusterPicture.ts';
 import { listWaysOut } from '../../../../tasks/halts/decide/chooseWays.ts';
@@ -164,7 +165,7 @@ test.each<[string, string, string, Changes]>([
     group: { ...healthy.group, instances },
   };
   for (const text of [
-    summarizeHalt(holder, { error: 'Broken', cause: '' }, { lock, ways }),
+    summarizeHalt(holder, { error: 'Broken', text: '' }, { lock, ways }).summary,
     describeHalt(status).problem.text,
   ])
     expect(listAdvisedStarts(text)).toEqual(ways.map(({ machine, input }) => ({ machine, input })));

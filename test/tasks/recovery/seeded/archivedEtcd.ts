@@ -12,7 +12,6 @@ import { field } from '#storage/protobuf/wire.ts';
 import { parseEntryPlace } from '#storage/wal/records.ts';
 import { exchange } from '../../../../agent/clients/http.ts';
 import { getObject } from '../../../../tasks/aws/objects.ts';
-import { handler } from '../../../../tasks/recovery/index.ts';
 import type { CheckedKeys, RestoredKeys } from '../../../../tasks/recovery/tasks.ts';
 import { fakeOnly } from '../../../fakes/time.ts';
 import { newFolder } from '../../../folders.ts';
@@ -20,6 +19,7 @@ import { encoded, startNamedEtcd } from '../../../infra/cli/archive/namedEtcd.ts
 import { onTestFinished } from '../../../jest/lifecycle.ts';
 import { ownAddress } from '../../../loopback.ts';
 import type { Random } from '../../../simulation/machinery/random.ts';
+import { recoveryHandler as handler } from '../../explained.ts';
 import { execution, ms, now, record } from '../../localCluster.ts';
 import { archive, put } from '../localArchive.ts';
 
