@@ -73,7 +73,7 @@ export const accountFields = {
     resource(/^nodejs(2[4-9]|[3-9]\d)\.x$/, 'nodejs24.x, or a later runtime of Lambda', (text) =>
       text.toLowerCase().replace(/^(?:node(?:js)?)? ?(\d\d)(?:\.x)?$/, 'nodejs$1.x'),
     ),
-    'Runtime of all Lambda functions. Change it only for a deployment after [Lambda has ended the default](supported-releases.md#ends-of-support): no other is tested.',
+    'Runtime of all Lambda functions. Change it only for a deployment after [Lambda has deprecated the default](supported-releases.md#ends-of-support): no other is tested.',
     defaultLambdaRuntime,
   ),
   httpProxy: setting(

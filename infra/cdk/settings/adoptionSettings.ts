@@ -2,7 +2,7 @@
 import { isIPv4 } from 'node:net';
 import * as v from 'valibot';
 import { domainName, zoneId } from '../../../tasks/input/readers.ts';
-import { ipv4Blocks, names, orToken, resource, setting } from './settingFields.ts';
+import { ipv4Blocks, type Knows, names, orToken, resource, setting } from './settingFields.ts';
 import { isToken } from './tokens.ts';
 
 const url = 'a client URL with its port, such as http://10.0.1.5:2379';
@@ -83,11 +83,11 @@ interface Combined {
 }
 
 /** Yields the settings that contradict those of an adoption, as the checks of contradictions.ts do. */
-export function* findAdoptionProblems(settings: Combined): Generator<string> {
+export function* findAdoptionProblems(settings: Combined, knows: Knows): Generator<string> {
   const other = (['regions', 'restoreFrom'] as const).find((name) => settings[name] !== undefined);
   if (settings.adopt !== undefined && other !== undefined)
     yield `adopt and ${other} are both set; allowed: one of them. Add a second region after the adoption`;
   const own = `${settings.cluster}.${settings.hostedZone.name}`;
-  if (settings.legacyNames?.domain === own)
+  if (knows('cluster', 'hostedZone') && settings.legacyNames?.domain === own)
     yield `legacyNames.domain is ${own}, the domain of the new members; allowed: another name in cluster or hostedZone`;
 }

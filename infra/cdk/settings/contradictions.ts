@@ -1,9 +1,10 @@
 /**
  * Finds settings that are valid individually but not in combination. Each problem is a sentence that starts with the
- * name of a setting, and names all others that it depends on: settings.ts omits it if one of those is invalid. Pure.
+ * name of a setting. A check that a default can fail first asks `knows` for that setting. Pure.
  */
 
 import { leastVolume, mebibyte } from '#model/data/volumeSpace.ts';
+import type { Knows } from './settingFields.ts';
 import { isOfOtherRegion } from './tokens.ts';
 import { type DataVolume, findVolumeProblems } from './volumeLimits.ts';
 
@@ -35,27 +36,27 @@ export interface Combined extends DataVolume, Sources {
   readonly hostedZone: { readonly id?: string | undefined };
 }
 
-export function* findContradictions(settings: Combined): Generator<string> {
+export function* findContradictions(settings: Combined, knows: Knows): Generator<string> {
   const { quotaMiB, dataVolumeGiB, defragmentAbovePercent, defragmentFromMiB } = settings;
   const leastGiB = Math.ceil(leastVolume(quotaMiB * mebibyte) / 1024 / mebibyte);
-  if (dataVolumeGiB < leastGiB)
-    yield `quotaMiB is ${quotaMiB}, but dataVolumeGiB is ${dataVolumeGiB}: a member needs space for its database, a snapshot from the leader, a previous copy of its data and the log; allowed: dataVolumeGiB of ${leastGiB} or more, or a lower quotaMiB`;
-  yield* findVolumeProblems(settings);
-  if (settings.httpProxy === undefined && settings.noProxy.length > 0)
+  if (knows('quotaMiB', 'dataVolumeGiB') && dataVolumeGiB < leastGiB)
+    yield `quotaMiB is ${quotaMiB}, but dataVolumeGiB is ${dataVolumeGiB}: a member needs space for its database, a snapshot from the leader, quarantined data and the WAL; allowed: dataVolumeGiB of ${leastGiB} or more, or a lower quotaMiB`;
+  yield* findVolumeProblems(settings, knows);
+  if (knows('httpProxy') && settings.httpProxy === undefined && settings.noProxy.length > 0)
     yield `noProxy is ${settings.noProxy.join()}, but httpProxy is missing; allowed: both, or neither`;
-  if (settings.patchEtcd && settings.maintenanceWindow === undefined)
+  if (knows('maintenanceWindow') && settings.patchEtcd && settings.maintenanceWindow === undefined)
     yield 'patchEtcd is true, but maintenanceWindow is missing; allowed: false, or a window such as "sun 03:00-05:00"';
-  if (defragmentAbovePercent < 100 && defragmentFromMiB >= quotaMiB)
+  if (knows('defragmentAbovePercent', 'quotaMiB') && defragmentAbovePercent < 100 && defragmentFromMiB >= quotaMiB)
     yield `defragmentFromMiB is ${defragmentFromMiB}, but quotaMiB is ${quotaMiB}: no database would ever be defragmented; allowed: a lower defragmentFromMiB, or 100 for defragmentAbovePercent`;
   const tags = Object.keys(settings.tags).length;
   // Other resources allow 50, and some have tags of the cluster.
   const mostTags = settings.hostedZone.id === undefined ? mostRoute53Tags : 40;
-  if (tags > mostTags)
+  if (knows('hostedZone') && tags > mostTags)
     yield `tags has ${tags} tags; allowed: up to 10 for a new hosted zone, or up to 40 with hostedZone.id, the id of an existing zone`;
   if (rulesOf(settings) > ruleQuota.most)
     yield `clientCidrs and the other lists of clients need ${rulesOf(settings)} rules, but no security group can have more than ${ruleQuota.most}; allowed: fewer and larger blocks`;
   const { recordTtlSeconds, memberHealthyTimeoutSeconds } = settings;
-  if (recordTtlSeconds >= memberHealthyTimeoutSeconds)
+  if (knows('recordTtlSeconds', 'memberHealthyTimeoutSeconds') && recordTtlSeconds >= memberHealthyTimeoutSeconds)
     yield `recordTtlSeconds is ${recordTtlSeconds}, but memberHealthyTimeoutSeconds is ${memberHealthyTimeoutSeconds}: operations would time out while a member still waits for its clients to disconnect; allowed: a lower recordTtlSeconds, or a higher memberHealthyTimeoutSeconds`;
 }
 
@@ -69,14 +70,14 @@ interface Balanced extends Pick<Combined, 'recordTtlSeconds' | 'memberHealthyTim
 /** The agent waits for up to 5 minutes until its target is unused. */
 const drainSeconds = 300;
 
-export function* findLoadBalancerProblems(settings: Balanced): Generator<string> {
+export function* findLoadBalancerProblems(settings: Balanced, knows: Knows): Generator<string> {
   const { loadBalancer, endpointServicePrincipals, regions, tls, memberHealthyTimeoutSeconds: seconds } = settings;
-  if (endpointServicePrincipals.length > 0 && !(loadBalancer && tls))
+  if (knows('loadBalancer') && endpointServicePrincipals.length > 0 && !(loadBalancer && tls))
     yield 'endpointServicePrincipals is set; allowed: only if loadBalancer and tls are true';
   if (!loadBalancer) return;
   if (regions !== undefined) yield 'loadBalancer is true, and regions is set; allowed: one of them';
   const least = drainSeconds + settings.recordTtlSeconds;
-  if (seconds < least)
+  if (knows('recordTtlSeconds', 'memberHealthyTimeoutSeconds') && seconds < least)
     yield `loadBalancer is true, but memberHealthyTimeoutSeconds is ${seconds}: operations would time out while a member waits for its target to be unused; allowed: ${least} or more`;
 }
 

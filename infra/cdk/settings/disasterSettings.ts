@@ -1,4 +1,5 @@
 /** Checks the settings that prepare for the loss of the home region, or follow it. Pure. */
+import type { Knows } from './settingFields.ts';
 
 interface CloneSettings {
   readonly cluster: string;
@@ -19,13 +20,13 @@ function findSourceName({ restoreFrom }: CloneSettings): string | undefined {
   return restoreFrom?.cluster ?? /^(?:etcd|copy)-(.+)-\d{12}-[a-z-]+\d$/.exec(restoreFrom?.bucket ?? '')?.[1];
 }
 
-export function* findTakeoverProblems(settings: CloneSettings): Generator<string> {
+export function* findTakeoverProblems(settings: CloneSettings, knows: Knows): Generator<string> {
   const { cluster, hostedZone, restoreFrom } = settings;
   if (restoreFrom?.takeOverNames !== true) return;
-  if (hostedZone.id === undefined)
-    yield 'restoreFrom.takeOverNames is true, but hostedZone.id is missing, so the clone gets a new zone without names; allowed: false, or the id of the zone of the source, if no stack of a cluster has created it';
+  if (knows('hostedZone') && hostedZone.id === undefined)
+    yield 'restoreFrom.takeOverNames is true, but hostedZone.id is missing, so the clone gets a new hosted zone without the DNS records of the source; allowed: false, or the id of the zone of the source, if no stack of a cluster has created it';
   const source = findSourceName(settings) ?? cluster;
-  if (source !== cluster)
+  if (knows('cluster') && source !== cluster)
     yield `restoreFrom.takeOverNames is true, but cluster is ${cluster}, and the DNS names of the source contain its name ${source}; allowed: false, or ${source} for cluster`;
 }
 

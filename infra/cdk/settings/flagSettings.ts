@@ -5,7 +5,7 @@ import { describeUnfitFlags, type Flags, largestRequestBytes } from '#model/proc
 import { boolean, choice, whole } from '../../../tasks/input/readers.ts';
 import { duration } from '../../../tasks/input/timeReaders.ts';
 import { findRefusedFlags, parseEtcdFlags } from './etcdFlags.ts';
-import { names, setting } from './settingFields.ts';
+import { type Knows, names, setting } from './settingFields.ts';
 
 /** Members have ECDSA keys, and HTTP/2 requires this cipher (RFC 7540, 9.2.2). Any two lists then share a suite. */
 const neededSuite = 'TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256';
@@ -119,7 +119,7 @@ interface WithFlags extends FlagSettings {
 }
 
 /** Yields the flags that are refused, contradict other settings or do not fit `etcdVersion`, as contradictions.ts does. */
-export function* findFlagProblems(settings: WithFlags): Generator<string> {
+export function* findFlagProblems(settings: WithFlags, knows: Knows): Generator<string> {
   const { etcdVersion, cipherSuites, adopt } = settings;
   const compactions = (['compactionHours', 'compactionMinutes', 'compactionRevisions'] as const)
     .filter((name) => settings[name] !== undefined)
@@ -134,6 +134,6 @@ export function* findFlagProblems(settings: WithFlags): Generator<string> {
   const refused = findRefusedFlags(settings.etcdFlags ?? []);
   yield* refused;
   const unfit = describeUnfitFlags(etcdVersion, flagsOf({ ...settings, ...(refused.length > 0 && { etcdFlags: [] }) }));
-  if (unfit.length > 0)
+  if (knows('etcdVersion') && unfit.length > 0)
     yield `etcdVersion is ${etcdVersion}, but ${unfit.join(', and ')}; allowed: settings that this release has. After an upgrade, set etcdVersion to the release that runs`;
 }

@@ -49,6 +49,16 @@ export function describeIssues(issues: readonly Issue[]): readonly string[] {
   ];
 }
 
+/** Returns the names of the invalid settings, and of those that misspelled names probably stand for. */
+export function listSuspects(issues: readonly Issue[]): readonly string[] {
+  const unknown = issues.filter(isUnknownField).flatMap(listUnknownFields);
+  const meant = unknown.flatMap((keys) => {
+    const [typed = '', parents] = [keys.at(-1), keys.slice(0, -1)];
+    return [keys[0], findNearSetting(typed, parents), constructProperties[findNearProperty(typed, parents) ?? '']];
+  });
+  return [...issues.map((issue) => keysOf(issue)[0]), ...meant].flatMap((path) => splitKey(path ?? '')[0] || []);
+}
+
 const isUnknownField = ({ expected }: Issue): boolean => expected === 'never';
 const keysOf = ({ path }: Issue): readonly string[] => path?.map(({ key }) => String(key)) ?? [];
 const parentOf = (issue: Issue): readonly string[] => keysOf(issue).slice(0, -1);
@@ -83,11 +93,15 @@ function alternativesTo(keys: readonly string[], settings: unknown): string {
   const dotted = extendPath(parents, splitKey(typed));
   if (dotted.length > keys.length) return `write ${formatAsJson(dotted, parents.length === 0 ? settings : {})}`;
   const near = findNearSetting(typed, parents);
-  const property = parents.length === 0 ? findNearest(typed, Object.keys(constructProperties)) : null;
+  const property = findNearProperty(typed, parents);
   if (property !== null && (near === null || property === typed)) return describeProperty(property);
   if (near === null) return `allowed: ${listFields(parents).join(', ')}`;
   const isDeeper = parents.length === 0 && near.includes('.');
   return `did you mean etcd-appliance.${near}?${isDeeper ? ` Write ${formatAsJson(near.split('.'), settings)}` : ''}`;
+}
+
+function findNearProperty(typed: string, parents: SettingPath): string | null {
+  return parents.length === 0 ? findNearest(typed, Object.keys(constructProperties)) : null;
 }
 
 function describeProperty(property: string): string {

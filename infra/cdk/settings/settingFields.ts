@@ -7,6 +7,12 @@ import { isToken } from './tokens.ts';
 
 type Schema = v.GenericSchema;
 
+/**
+ * Returns false if one of these settings is invalid or misspelled. It then has its default in the checks of
+ * combinations, so a contradiction with it may not exist.
+ */
+export type Knows = (...names: string[]) => boolean;
+
 /** @param text a sentence that starts with the name of a setting */
 export function refusal(text: string): Fault {
   return new Fault('InvalidInput', formatProblem(text));

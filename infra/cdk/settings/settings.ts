@@ -13,9 +13,9 @@ import { findTakeoverProblems } from './disasterSettings.ts';
 import { findFlagProblems } from './flagSettings.ts';
 import { architectureOf } from './instanceTypes.ts';
 import { defaultsOf } from './presets.ts';
-import { describeIssues } from './refusal.ts';
+import { describeIssues, listSuspects } from './refusal.ts';
 import { findRegionProblems, getDefaultBlock, listActiveRegions, type Place, type Regions } from './regions.ts';
-import { formatProblem, refusal, refuseAll } from './settingFields.ts';
+import { formatProblem, type Knows, refusal, refuseAll } from './settingFields.ts';
 import { settingNames } from './settingPaths.ts';
 import { schema } from './settingsSchema.ts';
 
@@ -93,28 +93,26 @@ function parseFields(raw: unknown): v.SafeParseResult<typeof schema> {
 /** Returns a line for each invalid setting, and then for each contradiction among the others. */
 function findProblems(raw: unknown): readonly string[] {
   const { issues = [] } = parseFields(raw);
-  if (issues.length === 0) return [...findCombinedProblems(readWithPreset(raw))].map(formatProblem);
+  if (issues.length === 0) return [...findCombinedProblems(readWithPreset(raw), () => true)].map(formatProblem);
   const invalid = describeIssues(issues);
-  // Also the settings that misspelled names probably stand for.
-  const named = [...invalid.join('\n').matchAll(/etcd-appliance\.(\w+)/g)].map(([, name = '']) => name);
+  const suspects = listSuspects(issues);
   // The preset decides the defaults of other settings.
-  if (!isPlainObject(raw) || named.includes('preset')) return invalid;
-  const valid = Object.entries(raw).filter(([name]) => settingNames.includes(name) && !named.includes(name));
-  // The omitted settings have their defaults here, so a contradiction with one of them may not exist.
-  const isCertain = (problem: string): boolean => !problem.split(/\W+/).some((word) => named.includes(word));
-  const combined = [...findCombinedProblems(readWithPreset(Object.fromEntries(valid)))];
-  return [...invalid, ...combined.filter(isCertain).map(formatProblem)];
+  if (!isPlainObject(raw) || suspects.includes('preset')) return invalid;
+  const valid = Object.entries(raw).filter(([name]) => settingNames.includes(name) && !suspects.includes(name));
+  const knows: Knows = (...names) => names.every((name) => !suspects.includes(name));
+  return [...invalid, ...findCombinedProblems(readWithPreset(Object.fromEntries(valid)), knows).map(formatProblem)];
 }
 
-function* findCombinedProblems(read: Given): Generator<string> {
-  yield* findPlatformProblems(read);
-  yield* findContradictions({ ...read, defragmentFromMiB: chooseDefragmentFrom(read) });
-  yield* findFlagProblems(read);
-  yield* findLoadBalancerProblems(read);
-  yield* findAdoptionProblems(read);
-  yield* findTakeoverProblems(read);
+function* findCombinedProblems(read: Given, knows: Knows): Generator<string> {
+  yield* findPlatformProblems(read, knows);
+  yield* findContradictions({ ...read, defragmentFromMiB: chooseDefragmentFrom(read) }, knows);
+  yield* findFlagProblems(read, knows);
+  yield* findLoadBalancerProblems(read, knows);
+  yield* findAdoptionProblems(read, knows);
+  yield* findTakeoverProblems(read, knows);
   yield* findCopyAtHome(read.copyRegion, read.regions?.[0]?.region);
-  yield* read.regions === undefined ? findSubnetsAlone(read) : findRegionProblems(read.regions, read);
+  if (read.regions !== undefined) yield* findRegionProblems(read.regions, read);
+  else if (knows('vpcId')) yield* findSubnetsAlone(read);
 }
 
 function chooseDefragmentFrom({ defragmentFromMiB, quotaMiB }: Given): number {
@@ -141,12 +139,15 @@ function withoutUndefined(value: unknown): unknown {
   return Object.fromEntries(present.map(([key, one]) => [key, withoutUndefined(one)]));
 }
 
-function* findPlatformProblems({ architecture, etcdVersion, instanceType, tls }: Given): Generator<string> {
+function* findPlatformProblems(
+  { architecture, etcdVersion, instanceType, tls }: Given,
+  knows: Knows,
+): Generator<string> {
   if (architecture === 'arm64' && !getMinorFacts(etcdVersion).arm64)
     yield `architecture is arm64, but etcd ${etcdVersion} has no supported arm64 release; allowed: x86_64, or etcd 3.4 and later`;
-  if (tls && !servesTls(etcdVersion))
+  if (knows('tls') && tls && !servesTls(etcdVersion))
     yield `tls is true, but etcd ${etcdVersion} does not support TLS; allowed: false, or etcd ${firstWithTls} and later`;
-  if (instanceType !== undefined && architectureOf(instanceType) !== architecture)
+  if (knows('architecture') && instanceType !== undefined && architectureOf(instanceType) !== architecture)
     yield `instanceType is ${instanceType}, which is not ${architecture}; choose another type, or change etcd-appliance.architecture`;
 }
 

@@ -257,11 +257,7 @@ const certificateFields = {
     duration(1, 90, 'd'),
     'Validity of the certificates of members and agents. Agents renew them at half of that time, and at once if it rises. Default: 7, or 30 in three regions, whose members serve [without the home region](regions.md#move-a-serving-cluster-to-a-clone) but cannot renew then',
   ),
-  certificateAuthorityGeneration: setting(
-    whole(1, 1_000),
-    'Raise it by one to create another key for the certificate authority.',
-    1,
-  ),
+  certificateAuthorityGeneration: setting(whole(1, 1_000), 'Raise it by one to create another key for the CA.', 1),
 };
 
 const operationFields = {
@@ -277,7 +273,7 @@ const operationFields = {
   ...alarmGateFields,
   alarmTopicArn: setting(
     resource(/^arn:aws[a-z-]*:sns:[a-z0-9-]+:\d{12}:[\w-]{1,256}$/, 'the ARN of an SNS topic'),
-    'SNS topic that receives every alarm, and its end. Default: none',
+    'SNS topic that is notified when an alarm fires, and when it clears. Default: none',
   ),
   outsideAlarmTopicArn: setting(
     name(/^arn:aws:sns:us-east-1:\d{12}:[\w-]{1,256}$/, 'the ARN of an SNS topic in us-east-1'),

@@ -31,7 +31,7 @@ const keepOnRemoval = (behaviour: UpdateBehaviour): UpdateBehaviour => ({ ...beh
 const placementSteps = 'accounts.md#change-the-network-or-the-architecture';
 const conflicts = '[conflicts with an operation](accounts.md#deployments-during-an-operation)';
 const onNewInstances = requireStep('[rotate](maintenance.md#replacing-instances)');
-const onlyWhileOff = refuse(`[switch off](${placementSteps})`);
+const onlyWhileOff = refuse(`[scale to zero](${placementSteps})`);
 const onlyInClone = refuse(`[clone](${placementSteps})`);
 
 /** The type requires an entry for each new setting. */
@@ -55,7 +55,7 @@ export const updateBehaviours: Readonly<Record<keyof GivenSettings, UpdateBehavi
   cidr: { ...onlyInClone, replaces: ['network', 'rule'] },
   zones: { ...onlyInClone, replaces: ['network'] },
   natGateways: { ...immediate, refuses: `[to or from 0](${placementSteps})`, replaces: ['network'] },
-  hostedZone: { ...refuse('[keep or retire the names](deploying.md#change-a-setting)'), replaces: ['zone'] },
+  hostedZone: { ...refuse('[keep or retire the DNS names](deploying.md#change-a-setting)'), replaces: ['zone'] },
   recordTtlSeconds: immediate,
   advertiseNames: restart,
 

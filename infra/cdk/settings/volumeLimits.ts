@@ -1,4 +1,5 @@
 /** Limits of EBS for the data volume (EC2 API reference: EbsBlockDevice; EBS user guide: volume types). Pure. */
+import type { Knows } from './settingFields.ts';
 
 export interface DataVolume {
   readonly volumeType: 'gp3' | 'io1' | 'io2';
@@ -16,7 +17,8 @@ const limits = {
 const throughput = { least: 125, most: 2_000, perIops: 0.25 } as const;
 
 /** Yields which setting is invalid and what is allowed, as the checks of contradictions.ts do. */
-export function* findVolumeProblems(volume: DataVolume): Generator<string> {
+export function* findVolumeProblems(volume: DataVolume, knows: Knows): Generator<string> {
+  if (!knows('volumeType', 'dataVolumeGiB', 'volumeIops')) return;
   const { volumeType, dataVolumeGiB, volumeIops, volumeThroughput } = volume;
   const { leastIops, mostIops, iopsPerGiB, leastGiB } = limits[volumeType];
   const most = Math.max(leastIops, Math.min(mostIops, iopsPerGiB * dataVolumeGiB));
