@@ -32,9 +32,9 @@ A cut drops packets silently. A change applies at once, also to open connections
   --cut             blocks all traffic of the link
   --heal            removes the cut; without --from and --to, removes every cut
   --take-away REGION
-                    cuts a region off from the others and from the clients, and its APIs stop answering
+                    simulates an outage: other regions and clients cannot reach the region, and its APIs do not respond
   --bring-back REGION
-                    ends that
+                    ends that outage
   --json            prints the links as JSON
   --help            prints this text
 

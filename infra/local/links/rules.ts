@@ -157,7 +157,7 @@ function refusalOfPlaces(change: LinkChange, known: KnownPlaces): Refusal | null
   if (!hasInstances(from) && !hasInstances(to))
     return { field: 'to', message: `is '${to}'; allowed with '${from}': a region, a zone or an instance id` };
   if (from === to && known.instanceIds.includes(from))
-    return { field: 'to', message: `is '${to}', the same as from; an instance cannot be cut off from itself` };
+    return { field: 'to', message: `is '${to}', the same as from; an instance has no link to itself` };
   if (cut === true && !known.hasProxies && !leadsToAws(change))
     return {
       field: 'cut',

@@ -14,7 +14,8 @@ export function linksText({ regions, links }: LinksView): string {
       return [`${from} -> ${to}`, ...(regions.length > 1 ? pace : []), isCut ? 'cut' : ''];
     });
   const outages = away.map(
-    (region) => `${region} is away, with its APIs. To end that: npm run links -- --bring-back ${region}`,
+    (region) =>
+      `${region} has a simulated outage, including its APIs. To end it: npm run links -- --bring-back ${region}`,
   );
   return `${[...table(rows), ...outages].join('\n')}\n`;
 }

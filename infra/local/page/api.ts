@@ -1,6 +1,5 @@
 /** The page's JSON API: one table of routes, which `GET /api` prints. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { addressAdvice } from './commands.ts';
 import type { EventStream } from './events.ts';
 import {
   execution,
@@ -75,7 +74,7 @@ const routes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/executions/ARN',
-    says: 'the status, input, output, error and cause of an execution, and the progress of each state',
+    says: 'the status, input, output, error, cause and ways out of an execution, and the progress of each state',
     answer: async ({ source, response, arn }) => sendJson(response, await execution(source, arn)),
   },
   {
@@ -144,7 +143,7 @@ const routes: readonly Route[] = [
   {
     method: 'PUT',
     path: '/api/links',
-    says: 'changes a link: {from, to, delayMs?, jitterMs?, cut?}; a cut may also name a zone, an instance, "peers", "aws" or a service such as "s3"; a cut from a region to "world" takes it away with its APIs',
+    says: 'changes a link: {from, to, delayMs?, jitterMs?, cut?}; a cut may also name a zone, an instance, "peers", "aws" or a service such as "s3"; a cut from a region to "world" simulates its outage, including its APIs',
     answer: async ({ source, request, response }) =>
       sendJson(response, await setLink(source.links, await readBody(request, bodyLimit))),
   },
@@ -186,7 +185,7 @@ export async function membersView(source: PageSource): Promise<MembersView> {
   const own = await source.members();
   const upkeep = withClientCuts(await source.upkeep(), own, source.links.all());
   const members = [...own, ...(upkeep.foreign ?? []).map(foreignView)];
-  return addressAdvice({ cluster: source.cluster, health: clusterHealth(upkeep), upkeep, members }, source);
+  return { cluster: source.cluster, health: clusterHealth(upkeep), upkeep, members };
 }
 
 function matched(route: Route, path: string): { route: Route; arn: string }[] {

@@ -8,13 +8,3 @@ export type Located = Pick<UpkeepView, 'locationOptions'>;
 export function formatCommand(command: string, { locationOptions = '' }: Located, ...options: string[]): string {
   return ['npx etcd-appliance', command, locationOptions, shellWords(options)].filter(Boolean).join(' ');
 }
-
-/** The commands that agents and tasks advise. An adoption names its command without the program. */
-const advised = /(?:npx )?etcd-appliance (status|backup|recover|top|users)\b|(?<=[Rr]un ')(adopt)(?=[ '])/g;
-
-/** Adds the cluster to the commands in all texts of a report. Agents and tasks cannot know its data folder. */
-export function addressAdvice<Report>(report: Report, cluster: Located): Report {
-  const address = (text: string): string =>
-    text.replace(advised, (_, command?: string, adopt?: string) => formatCommand(command ?? adopt ?? '', cluster));
-  return JSON.parse(JSON.stringify(report), (_, value) => (typeof value === 'string' ? address(value) : value));
-}

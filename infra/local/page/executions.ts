@@ -1,6 +1,7 @@
 /** Reads, starts, stops and redrives executions through the Step Functions API. */
 
 import type { HistoryEvent } from '@aws-sdk/client-sfn';
+import { toAmend, type WayOut } from '#model/reports/wayOut.ts';
 import { listed } from '../../../tasks/aws/pages.ts';
 import { findExplanation } from '../../../tasks/executions/decide/explainError.ts';
 import { describeMissedKeys, summarizeKeys } from '../../../tasks/recovery/decide/keysSummary.ts';
@@ -8,7 +9,6 @@ import type { KeysResult } from '../../../tasks/recovery/tasks.ts';
 import { lossStates, stateNames } from '../../../workflows/states/stateNames.ts';
 import { findLastInput } from '../../cli/executions/follow.ts';
 import { startedExecution } from '../../cli/executions/nested.ts';
-import { addressAdvice } from './commands.ts';
 import { parseDefinition } from './definition.ts';
 import { describeDryRun } from './dryRunPlan.ts';
 import { executionStatus } from './executionStatus.ts';
@@ -132,19 +132,17 @@ function summary(execution: AwsExecution, events: readonly HistoryEvent[]): Exec
 function judgeKeys(result: KeysResult): Pick<ExecutionSummary, 'missed' | 'onlyRead'> {
   const missed = describeMissedKeys(result);
   if (missed !== null) return { missed };
-  if (result.put !== undefined) return {};
-  const advice = result.keys === undefined ? '' : ' To write the keys, add "put": true.';
-  return { onlyRead: `No key was restored. ${summarizeKeys(result).summary}${advice}` };
+  return result.put === undefined ? { onlyRead: `No key was restored. ${summarizeKeys(result).summary}` } : {};
 }
 
 function describeEnd(
   { status, error }: AwsExecution,
   events: readonly HistoryEvent[],
-): Pick<ExecutionSummary, 'lastState' | 'isRefused' | 'result'> {
+): Pick<ExecutionSummary, 'lastState' | 'isRefused' | 'result' | 'isIdle'> {
   const lastState = events.findLast((event) => event.stateEnteredEventDetails)?.stateEnteredEventDetails?.name;
   if (status === 'RUNNING' || lastState === undefined) return {};
-  const result = lastState === stateNames.clusterUpgraded ? endOf(events) : null;
-  if (result !== null) return { lastState, result };
+  const end = lastState === stateNames.clusterUpgraded ? endOf(events) : null;
+  if (end !== null) return { lastState, ...end };
   const refuses = / refused\b/.test(lastState) || lastState === stateNames.lockNotTaken || error === 'InvalidInput';
   // The redrive of a stopped operation starts its step once more, which refuses its stale input at once.
   const isStale = error === 'Redriven' && countRedrives(events) === 0;
@@ -156,16 +154,18 @@ export async function execution(source: PageSource, executionArn: string): Promi
   const described = await source.call('DescribeExecution', { executionArn });
   const [definition, events] = await Promise.all([definitionOf(source, executionArn), historyOf(source, executionArn)]);
   const summarized = summary(described, events);
-  const end = endOf(events);
+  const end = endOf(events)?.result;
+  const explanation = described.status === 'FAILED' ? findExplanation(findLastInput(events), described.error) : null;
   const states = progressOf(parseDefinition(definition), events);
   return {
     ...summarized,
-    purpose: purposeOf(events),
+    ...purposeOf(events),
     input: described.input ?? null,
     output: described.output ?? null,
     error: described.error ?? null,
-    cause: addressAdvice(described.cause ?? null, source),
-    explanation: described.status === 'FAILED' ? findExplanation(findLastInput(events), described.error) : null,
+    cause: described.cause ?? null,
+    explanation,
+    ways: explanation?.ways ?? listWaysOfOutput(summarized, described.output),
     isRedrivable: described.redriveStatus === 'REDRIVABLE',
     // The history has no other event until that execution ends.
     nested: events.slice(-1).map(startedExecution)[0] ?? null,
@@ -175,6 +175,11 @@ export async function execution(source: PageSource, executionArn: string): Promi
     plan: summarized.isDryRun ? describePlan(source, described) : null,
     states: states.map((one) => (end && one.name === stateNames.clusterUpgraded ? { ...one, label: end } : one)),
   };
+}
+
+function listWaysOfOutput({ onlyRead }: ExecutionSummary, output = '{}'): readonly WayOut[] {
+  const { ways = [], keys } = parseFields(output) as { ways?: readonly WayOut[]; keys?: number };
+  return onlyRead === undefined || keys === undefined ? ways : [toAmend('write the keys', { put: true }), ...ways];
 }
 
 const hasLostInstance = (events: readonly HistoryEvent[]): boolean =>

@@ -66,7 +66,7 @@ export function foreignView({ name, healthy, leads }: NonNullable<UpkeepView['fo
     fsyncMs: null,
     role: leads ? 'leader' : 'follower',
     health: healthy ? 'healthy' : 'unhealthy',
-    reasons: ['not an instance of this stack'],
+    reasons: ['unmanaged member: not an instance of this stack'],
   };
 }
 

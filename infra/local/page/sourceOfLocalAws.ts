@@ -91,7 +91,8 @@ export function sourceOfLocalAws(localAws: WatchedAws, options: SourceOptions = 
     ...location,
     links: localAws.links,
     async call(operation, input) {
-      if (isHomeAway()) throw new Refused(502, null, `The state machines are in ${context.region}, which is away.`);
+      if (isHomeAway())
+        throw new Refused(502, null, `The state machines are in ${context.region}, which has a simulated outage.`);
       return calls[operation](input);
     },
     async members() {
@@ -145,18 +146,20 @@ async function readCluster(localAws: WatchedAws, deadlineMs: number): Promise<Re
   const all = await Promise.all(localAws.regions().map((region) => region.instances()));
   const instances = all.flat().filter(({ state }) => state !== 'terminated');
   const ask = (one: InstanceFacts) =>
-    links.isAway(regionOfZone(one.zone) ?? '') ? { unanswered: 'its region is away' } : statusOf(one, deadlineMs);
+    links.isAway(regionOfZone(one.zone) ?? '')
+      ? { unanswered: 'its region has a simulated outage' }
+      : statusOf(one, deadlineMs);
   const answers = await Promise.all(instances.map(async (one) => ({ ...one, status: await ask(one) })));
   if (links.isAway(context.region))
     return {
       answers,
-      facts: { text: `the home region ${context.region} is away`, heading: 'home-region-silent' },
+      facts: { text: `the home region ${context.region} has a simulated outage`, heading: 'home-region-silent' },
     };
   if (outputs.GroupName === undefined)
     return { answers, facts: { text: 'the stack is being deployed', heading: 'bootstrap-failed' } };
 
   async function queryAgent(instanceId: string): Promise<Description> {
-    if (links.isCut(instanceId, 'ssm')) throw new Error('the instance is cut off from Systems Manager');
+    if (links.isCut(instanceId, 'ssm')) throw new Error('the instance cannot reach Systems Manager');
     const status = answers.find((one) => one.instanceId === instanceId)?.status;
     if (status === undefined || 'unanswered' in status)
       throw new Error(status?.unanswered ?? 'the instance does not run');

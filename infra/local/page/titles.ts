@@ -15,7 +15,7 @@ const machineTitles: Readonly<Record<Machine, string>> = {
   TestRestore: 'Test a restore',
   Drill: 'Drill',
   MigrateToTls: 'Migrate to TLS',
-  RotateCertificateAuthority: 'Replace the authority',
+  RotateCertificateAuthority: 'Rotate the CA',
   MultiregionMigration: 'Change the regions',
   AdoptCluster: 'Adopt a cluster',
   ClusterBootstrap: 'Create the cluster',

@@ -84,8 +84,8 @@ export interface StepView {
   readonly endedAtMs?: number | undefined;
 }
 
-/** A plan, or the result of a request that leaves nothing to do. */
-export type PlanView = Plan | Outcome;
+/** A plan with the commands among its items, or the result of a request that leaves nothing to do. */
+export type PlanView = (Plan & { readonly commands?: readonly string[] }) | Outcome;
 
 export interface StateMachineView {
   readonly stateMachineArn: string;
@@ -116,6 +116,8 @@ export interface ExecutionSummary {
   readonly onlyRead?: string;
   /** How an upgrade has ended, such as `Cluster rolled back`. Its last state has one name for all directions. */
   readonly result?: string;
+  /** Present if that upgrade had nothing to do. */
+  readonly isIdle?: true;
   /** The state in which it has ended. Absent while it runs. */
   readonly lastState?: string;
   /** Present if it has failed because it refused its request or a redrive, and so has left no change. */
@@ -127,12 +129,16 @@ export interface ExecutionSummary {
 export interface ExecutionView extends ExecutionSummary {
   /** Such as `Downgrade from 3.7.4 to 3.6.17`. Null unless the execution changes the release of etcd. */
   readonly purpose: string | null;
+  /** Present for a downgrade and a rollback. */
+  readonly goesBack?: true;
   readonly input: string | null;
   readonly output: string | null;
   readonly error: string | null;
   readonly cause: string | null;
   /** Null unless it has failed with an error that a state has explained. */
   readonly explanation: Explanation | null;
+  /** Of its explanation, or of its output. */
+  readonly ways: readonly WayOut[];
   readonly isRedrivable: boolean;
   /** ARN of the execution that a running state has started and waits for; otherwise null. */
   readonly nested: string | null;
@@ -264,6 +270,9 @@ export interface Answer {
   readonly status: StateStatus;
   readonly word: string;
   readonly text: string;
+  /** The instances that are being changed. */
+  readonly ids?: readonly string[];
+  readonly ways?: readonly WayOut[];
 }
 
 export interface MembersView {

@@ -1,11 +1,13 @@
 /** Rehearses AdoptCluster under load, and computes its figures. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DescribeExecutionCommand, StartExecutionCommand } from '@aws-sdk/client-sfn';
+import type { WayOut } from '#model/reports/wayOut.ts';
 import type { AdoptionPlan, AdoptionReport } from '../../../tasks/adoption/tasks.ts';
 import { stateNames } from '../../../workflows/states/stateNames.ts';
 import { followExecution, historyOf } from '../../cli/executions/follow.ts';
 import type { Screen } from '../../cli/shared/screen.ts';
 import { durationText, table } from '../../cli/shared/text.ts';
+import { listLocalWays } from '../start/localWays.ts';
 import type { ClientsResult } from './clients.ts';
 import type { RehearsalCluster } from './cluster.ts';
 import { figuresOf, type Stretch, type StretchFigures, wholeLoad } from './figures.ts';
@@ -18,6 +20,8 @@ import type { Findings } from './summaryText.ts';
 export interface Adopted {
   readonly succeeded: boolean;
   readonly headline: string;
+  /** The ways out of a failure, as commands. */
+  readonly wayLines?: readonly string[];
   readonly plan: AdoptionPlan | null;
   readonly clients: ClientsResult;
   readonly tookMs: number;
@@ -40,8 +44,8 @@ export async function adoptUnderLoad(
 ): Promise<Adopted> {
   const running = await startOldClients(localAws, from, everyMs);
   await sleep(edgeMs);
-  const input = JSON.stringify({ confirm: outputs.ClusterName, observeSeconds });
-  const start = new StartExecutionCommand({ stateMachineArn: outputs.AdoptClusterArn, input });
+  const input = { confirm: outputs.ClusterName, observeSeconds };
+  const start = new StartExecutionCommand({ stateMachineArn: outputs.AdoptClusterArn, input: JSON.stringify(input) });
   const { executionArn = '' } = await states.send(start);
   const showLoad = () => sleep(pollMs).then(() => screen.show(loadText(running.state())));
   const ended = await followExecution(states, executionArn, (line) => screen.say(`         ${line}`), showLoad);
@@ -59,8 +63,8 @@ export async function adoptUnderLoad(
     .filter(({ fromMs, untilMs }) => untilMs - fromMs >= 1_000)
     .map((step) => ({ ...step, ...figuresOf(clients.record, step) }));
   const { output = '{}' } = await states.send(new DescribeExecutionCommand({ executionArn }));
-  const { declined } = JSON.parse(output) as Partial<AdoptionReport>;
-  const end = ended.cause ?? declined ?? entered.at(-1)?.state ?? '';
+  const { declined, ways = ended.ways } = JSON.parse(output) as Partial<AdoptionReport & { ways: readonly WayOut[] }>;
+  const end = ended.text ?? ended.cause ?? declined ?? entered.at(-1)?.state ?? '';
   const problem = end === stateNames.clusterAdopted ? whyWritesFail(clients) : end;
   const tookMs = whole.untilMs - whole.fromMs;
   const what = `${members} members of etcd ${from}`;
@@ -68,6 +72,7 @@ export async function adoptUnderLoad(
     succeeded: problem === null,
     headline:
       problem === null ? `Adopted ${what} in ${durationText(tookMs)}` : `The adoption of ${what} failed: ${problem}`,
+    wayLines: problem === null ? [] : listLocalWays(localAws, ways, { name: 'adopt', input }),
     plan: JSON.parse(entered.find(({ state }) => state === stateNames.dryRunChoice)?.input ?? '{}').plan ?? null,
     clients,
     tookMs,

@@ -45,18 +45,31 @@ async function rehearse(
     `Creating ${members} member${members === 1 ? '' : 's'} with etcd ${from}, then ${operation} with a write every ${everyMs} ms`,
   );
   const cluster = await openCluster(options, (line) => screen.say(`         ${line}`), opened);
-  const { page, findings, succeeded } = await (options.adopt ? adoption : upgrade)(cluster, options, screen, at);
+  const {
+    page,
+    findings,
+    succeeded,
+    wayLines = [],
+  } = await (options.adopt ? adoption : upgrade)(cluster, options, screen, at);
   screen.end();
   if (keep) screen.say(`The cluster is kept. To start it again: npx etcd-appliance start --data ${cluster.folder}`);
   writeFileSync(file, page);
-  process.stdout.write(findingsText(findings, file, screen.isTerminal));
+  const remark =
+    wayLines.length > 0 && !keep ? ['These commands need the cluster. Rehearse with --keep to try them.'] : [];
+  const figures = [...findings.figures, ...wayLines, ...remark];
+  process.stdout.write(findingsText({ ...findings, figures }, file, screen.isTerminal));
   return succeeded ? 0 : 1;
 }
 
 async function upgrade(cluster: RehearsalCluster, options: RehearseOptions, screen: Screen, at: string) {
   const rehearsal: Rehearsal = { at, options, upgraded: await upgradeUnderLoad(cluster, options, screen) };
   const summary = summaryOf(rehearsal);
-  return { page: reportPage(rehearsal, summary), findings: upgradeFindings(summary), succeeded: summary.succeeded };
+  return {
+    page: reportPage(rehearsal, summary),
+    findings: upgradeFindings(summary),
+    succeeded: summary.succeeded,
+    wayLines: rehearsal.upgraded.wayLines,
+  };
 }
 
 async function adoption(cluster: RehearsalCluster, options: RehearseOptions, screen: Screen, at: string) {
@@ -65,6 +78,7 @@ async function adoption(cluster: RehearsalCluster, options: RehearseOptions, scr
     page: adoptionPage(at, options, adopted),
     findings: adoptionFindings(adopted),
     succeeded: adopted.succeeded,
+    wayLines: adopted.wayLines,
   };
 }
 

@@ -7,6 +7,7 @@ import type { Screen } from '../../cli/shared/screen.ts';
 import type { HopProgress } from '../../cli/upgrade/progress.ts';
 import { type Report, reportOf } from '../../cli/upgrade/report.ts';
 import { watchUpgrade } from '../../cli/upgrade/watch.ts';
+import { listLocalWays } from '../start/localWays.ts';
 import { type ClientsOptions, type ClientsResult, deletesV2Keys, startClients } from './clients.ts';
 import type { RehearsalCluster } from './cluster.ts';
 import type { LoadState } from './load.ts';
@@ -16,6 +17,8 @@ export interface Upgraded {
   /** Epoch milliseconds. */
   readonly startedAtMs: number;
   readonly report: Report;
+  /** The ways out of a failure, as commands. */
+  readonly wayLines?: readonly string[];
   readonly hops: readonly HopProgress[];
   readonly clients: ClientsResult;
   /** Total of RollingUpgrade and all its UpgradeHop executions. */
@@ -55,6 +58,7 @@ export async function upgradeUnderLoad(
   return {
     startedAtMs,
     report: reportOf(arn, progress, ended, tookMs),
+    wayLines: listLocalWays(cluster.localAws, ended.ways, { name: 'upgrade', input }),
     hops: progress.hops,
     clients: result,
     history: await historySize(states, arn),

@@ -5,13 +5,15 @@ import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { paginateListExecutions, SFNClient, StartExecutionCommand } from '@aws-sdk/client-sfn';
 import { clientUrl } from '#model/dns/addresses.ts';
 import type { TransportMode } from '#model/record/start.ts';
-import { Fault } from '#model/reports/faults.ts';
+import { Fault, formatFault } from '#model/reports/faults.ts';
 import { clusterTransport } from '#model/security/transport.ts';
 import { readItemOf } from '../../../tasks/aws/items.ts';
 import { listed } from '../../../tasks/aws/pages.ts';
 import { followExecution } from '../../cli/executions/follow.ts';
+import { describeEnd } from '../../cli/operations/failure.ts';
 import { type Outputs, output } from '../../cli/shared/outputs.ts';
 import type { LocalAws } from '../aws/localAws.ts';
+import { listLocalWays } from './localWays.ts';
 
 export interface Bootstrapped {
   readonly transport: TransportMode;
@@ -20,7 +22,7 @@ export interface Bootstrapped {
 
 /**
  * Follows the newest execution while it runs, or starts one.
- * @throws Error with the error and cause of a failed execution
+ * @throws Error with the error, the cause and the ways out of a failed execution
  */
 export async function bootstrapCluster(
   localAws: LocalAws,
@@ -36,7 +38,9 @@ export async function bootstrapCluster(
   const ended = await follow(running ?? (await startExecution(states, stateMachineArn, cluster)));
   states.destroy();
   if (ended.status !== 'SUCCEEDED') {
-    throw new Error(`ClusterBootstrap ended with ${ended.status}: ${ended.error ?? ''}: ${ended.cause ?? ''}`);
+    const why = [ended.error, formatFault({ text: describeEnd(ended), code: ended.code })].filter(Boolean).join(': ');
+    const ways = listLocalWays(localAws, ended.ways, { name: 'bootstrap', input: {} });
+    throw new Error([`ClusterBootstrap ended with ${ended.status}: ${why}`, ...ways].join('\n'));
   }
   return readMembers(localAws, outputs);
 }

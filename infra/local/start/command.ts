@@ -182,7 +182,7 @@ async function printEndpoints(
   const missing = await lasting.missingNames();
   if (missing.length > 0)
     print(
-      `${missing.join(', ')}: no record yet, so their endpoints fail. npx etcd-appliance status lists the problems.`,
+      `${missing.join(', ')}: no DNS record yet, so their endpoints fail. For the cause, run: ${commandFor({ data }, 'status')}`,
     );
   const secured = lasting.endpoints(bootstrapped.transport === 'tls');
   const endpoints = { ...reached, ...bootstrapped, ...secured, ...(operator && { operator }) };
@@ -214,7 +214,11 @@ async function resumeCuts({ links }: LocalAws): Promise<void> {
     const ends = leadsToAws(link) || isOutage(link);
     if (ends) await links.set({ ...link, cut: false });
     const state = ends ? 'no longer cut.' : 'still cut. To heal it: npm run links -- --heal';
-    print(isOutage(link) ? `${link.from} is no longer away.` : `The link from ${link.from} to ${link.to} is ${state}`);
+    print(
+      isOutage(link)
+        ? `The simulated outage of ${link.from} has ended.`
+        : `The link from ${link.from} to ${link.to} is ${state}`,
+    );
   }
 }
 
@@ -237,7 +241,7 @@ async function certificateOfOperator(
     return operatorFiles(folder);
   } catch (error) {
     print(
-      `The operator's certificate could not be issued: ${(error as Error).message}. To retry, run npx etcd-appliance client-certificate`,
+      `The operator's certificate could not be issued: ${(error as Error).message}. To retry, run: ${commandFor({ data: folder }, 'client-certificate')}`,
     );
     return null;
   }
@@ -265,7 +269,8 @@ async function deleteCluster(folder: string): Promise<void> {
   const localAws = await openLocalAws({ folder, resume: false }); // throws while another process uses the folder; stops processes that are left
   await localAws.close();
   const others = deleteOwnFiles(folder);
-  if (others.length > 0) print(`The cluster is deleted. These files are not its own, and stay: ${others.join(', ')}`);
+  if (others.length > 0)
+    print(`The cluster is deleted. These files do not belong to it, and were kept: ${others.join(', ')}`);
 }
 
 const forever = new Promise<never>(() => {});

@@ -1,6 +1,6 @@
 /** Says what is running, and whether the operator must act. Pure. */
 
-import type { WayOut } from '#model/reports/wayOut.ts';
+import { toStart, type WayOut } from '#model/reports/wayOut.ts';
 import { describeHeldLock } from '../../../../tasks/advice/decide/haltSummary.ts';
 import { nameAlarms } from '../../../../tasks/cluster/decide/alarmStates.ts';
 import { canResumeByRedrive } from '../../../../tasks/executions/decide/redriveRules.ts';
@@ -54,7 +54,7 @@ function isOfEarlierHalt(alarm: string, executions: readonly ExecutionSummary[])
   return newest?.status === 'RUNNING' || newest?.status === 'SUCCEEDED';
 }
 
-const yes = (text: string): Answer => ({ status: 'failed', word: 'Yes', text });
+const yes = (text: string, ...ways: WayOut[]): Answer => ({ status: 'failed', word: 'Yes', text, ways });
 const perhaps = (text: string): Answer => ({ status: 'caught', word: 'Perhaps', text });
 const notNow = (text: string): Answer => ({ status: 'waiting', word: 'Not now', text });
 
@@ -87,27 +87,33 @@ function chooseAdvice(view: MembersView, executions: readonly ExecutionSummary[]
       ? yes(`Repair ${wait.instanceId}, or end the pause of the agents. Otherwise the operation halts.`)
       : perhaps(`Repair ${wait.instanceId} if it does not recover. Otherwise the operation halts.`);
   const request = findRequest(view, executions);
-  if (request !== null) return yes(request);
+  if (request !== null) return request;
   const alarm = alarms.find(({ id }) => !isOfEarlierHalt(id, executions));
   if (alarm !== undefined && health.verdict === 'healthy')
-    return notNow('An alarm ends some minutes after its cause. Follow its runbook if it stays on.');
-  if (alarm !== undefined) return yes(`An alarm is on. The runbook has it under ${alarm.heading}.`);
+    return notNow('An alarm clears some minutes after its cause has ended. Follow its runbook if it keeps firing.');
+  if (alarm !== undefined) return yes(`An alarm fires. The runbook has it under ${alarm.heading}.`);
   if (health.verdict === 'starting' || (runs('ClusterBootstrap') && health.verdict !== 'healthy'))
     return notNow('The cluster is starting.');
   return adviseWithoutEmergency(view, executions);
 }
 
 /** Returns what an operation needs from the operator, after it has ended without the lock. */
-function findRequest({ health, upkeep }: MembersView, executions: readonly ExecutionSummary[]): string | null {
+function findRequest({ cluster, health, upkeep }: MembersView, executions: readonly ExecutionSummary[]): Answer | null {
   const adoption = findNewest('AdoptCluster', executions);
-  if (upkeep.awaitsAdoption && adoption?.status !== 'RUNNING') return 'Start AdoptCluster, first as a dry run.';
+  if (upkeep.awaitsAdoption && adoption?.status !== 'RUNNING')
+    return yes('The instances wait for the adoption.', toStart('adopt the cluster', 'AdoptCluster'));
   if (adoption?.lastState === 'Waiting for the confirmation')
-    return 'Move the clients to the new members. Then confirm the adoption, or roll it back.';
+    return yes('Move the clients to the new members. Then confirm the adoption, or roll it back.');
   if (findNewest('RotateCertificateAuthority', executions)?.lastState === 'Waiting for clients')
-    return 'Renew the certificates of the clients that its output lists. Then start RotateCertificateAuthority again.';
+    return yes(
+      'Renew the client certificates that the output of the CA rotation lists. Then start the rotation again.',
+    );
   const bootstrap = findNewest('ClusterBootstrap', executions)?.status ?? '';
-  const hasFailed = ['FAILED', 'TIMED_OUT', 'ABORTED'].includes(bootstrap) && health.verdict === 'starting';
-  return hasFailed ? 'Fix the cause, then start ClusterBootstrap again.' : null;
+  if (!['FAILED', 'TIMED_OUT', 'ABORTED'].includes(bootstrap) || health.verdict !== 'starting') return null;
+  return yes(
+    'The cluster was not created. Fix the cause first.',
+    toStart('try again', 'ClusterBootstrap', { cluster }),
+  );
 }
 
 /** Returns whether each member that is not healthy is being changed. */
@@ -122,7 +128,9 @@ function adviseWithoutEmergency(view: MembersView, executions: readonly Executio
   const { lock, alarms = [], paused = [] } = view.upkeep;
   const isHealthy = view.health.verdict === 'healthy';
   if (!isHealthy && isPlanned(view))
-    return notNow(`The operation waits for ${view.upkeep.loss ? 'the successor' : 'the member that it changes'}.`);
+    return notNow(
+      `The operation waits for ${view.upkeep.loss ? 'the replacement instance' : 'the member that it changes'}.`,
+    );
   if (!isHealthy || lock === null || lock.held?.status === null)
     return perhaps(
       isHealthy
@@ -134,10 +142,10 @@ function adviseWithoutEmergency(view: MembersView, executions: readonly Executio
   const latest = findLatest(executions);
   if (latest?.isRefused) return { status: 'waiting', word: 'No', text: `“${latest.title}” was refused.` };
   if (latest && (['FAILED', 'TIMED_OUT'].includes(latest.status) || latest.missed !== undefined))
-    return perhaps(`“${latest.title}” has not done its work. Its execution has the cause.`);
+    return perhaps(`“${latest.title}” did not succeed. Its execution has the cause.`);
   const remarks = [
-    ...(paused.length > 0 ? ['But the agents repair less while they are paused.'] : []),
-    ...(alarms.length > 0 ? ['The alarms below are about the earlier halt, and end by themselves.'] : []),
+    ...(paused.length > 0 ? ['But an operator has paused automatic repairs.'] : []),
+    ...(alarms.length > 0 ? ['The alarms below are about the earlier halt, and clear by themselves.'] : []),
   ];
   return { status: 'waiting', word: 'No', text: remarks.join(' ') };
 }
@@ -155,7 +163,7 @@ function adviseOnHalt(held: HeldLock, { health, upkeep }: MembersView): string {
 /** Returns what a stop of this execution leaves behind. */
 export function sayWhatStopLeaves({ executionArn, parent }: ExecutionSummary, held: HeldLock | null): string {
   if (held === null || (held.holder !== executionArn && held.holder !== parent))
-    return 'It holds no lock now. A step that has begun still ends.';
+    return 'It holds no lock now. A step that has begun still runs to its end.';
   if (held.purpose === 'Drill') return 'The agents still repair the failure, and the lock is free afterwards.';
   const redrive = canResumeByRedrive(held.holder) ? ', such as Redrive' : '';
   return `The members stay as they are, and the lock stays held: ${describeHeldLock(held)}. This page then offers the ways out${redrive}.`;

@@ -1,16 +1,17 @@
 /** Whether the operator has to act: the ways out, and the problems and alarms, each with a title that unfolds. */
 
 import type { ComponentChildren } from 'preact';
+import { useContext } from 'preact/hooks';
+import type { Finding as Found } from '#model/reports/findings.ts';
 import { titleOfProblem, titleOfWarning } from '../../../cli/status/verdict/titles.ts';
 import { clientsCutOff } from '../health.ts';
 import type { ExecutionSummary, MembersView, StateStatus } from '../views.ts';
 import { sayWhatToDo } from './answers.ts';
 import { Button } from './button.tsx';
 import { Sign } from './mark.tsx';
-import type { Wish } from './start.tsx';
 import { mainOperations } from './startFields.tsx';
 import { Sentence } from './text.tsx';
-import { WaysOut } from './waysOut.tsx';
+import { Operated, WaysOut } from './waysOut.tsx';
 import { capitalized, dateTimeOf } from './words.ts';
 
 interface Props {
@@ -19,8 +20,6 @@ interface Props {
   readonly executions: readonly ExecutionSummary[] | null;
   readonly mayChange: boolean;
   readonly hasRegions: boolean;
-  /** Opens the form. Null if no operation can start. */
-  readonly wish: ((wish: Wish) => void) | null;
 }
 
 /** By the answer to "Must I do something?". */
@@ -31,9 +30,10 @@ const headlines: Readonly<Record<string, string>> = {
   No: 'No action needed',
 };
 
-export function Attention({ view, executions, mayChange, hasRegions, wish }: Props) {
-  const { problems, warnings = [], alarms = [], paused = [], lock } = view.upkeep;
-  const { status, word, text } = sayWhatToDo(view, executions);
+export function Attention({ view, executions, mayChange, hasRegions }: Props) {
+  const { wish } = useContext(Operated);
+  const { problems, warnings = [], alarms = [], paused = [], lock, waysWithoutLock } = view.upkeep;
+  const { status, word, text, ways } = sayWhatToDo(view, executions);
   const offered = Object.entries(mainOperations).filter(
     ([machine]) => hasRegions || machine !== 'MultiregionMigration',
   );
@@ -48,7 +48,7 @@ export function Attention({ view, executions, mayChange, hasRegions, wish }: Pro
           </p>
         )}
       </div>
-      <WaysOut upkeep={view.upkeep} wish={wish} />
+      <WaysOut ways={lock?.held?.ways ?? waysWithoutLock ?? ways} />
       {isIdle && wish && (
         <div class="buttons">
           {offered.map(([machine, { title }]) => (
@@ -66,9 +66,7 @@ export function Attention({ view, executions, mayChange, hasRegions, wish }: Pro
             title={titleOfProblem({ heading })}
             isOpen={heading === 'quorum-needs-instances'}
           >
-            {same.map((problem) => (
-              <p key={problem.text}>{capitalized(problem.text)}</p>
-            ))}
+            {same.map(showFinding)}
             {heading !== clientsCutOff && <Runbook heading={heading} />}
           </Finding>
         ))}
@@ -82,9 +80,7 @@ export function Attention({ view, executions, mayChange, hasRegions, wish }: Pro
         ))}
         {[...Map.groupBy(warnings, ({ page }) => page)].map(([page, same]) => (
           <Finding key={page} status="aborted" title={`Warning: ${titleOfWarning({ page })}`}>
-            {same.map((warning) => (
-              <p key={warning.text}>{capitalized(warning.text)}</p>
-            ))}
+            {same.map(showFinding)}
             <code>{page}</code>
           </Finding>
         ))}
@@ -127,6 +123,15 @@ function Finding({ status, title, isOpen = false, children }: FindingProps) {
   );
 }
 
-function Runbook({ heading }: { heading: string }) {
+function showFinding({ text, ways }: Found) {
+  return (
+    <div key={text}>
+      <p>{capitalized(text)}</p>
+      <WaysOut ways={ways} />
+    </div>
+  );
+}
+
+export function Runbook({ heading }: { heading: string }) {
   return <code>npx etcd-appliance runbook {heading}</code>;
 }

@@ -6,10 +6,11 @@ import { describeLost } from '../../../../tasks/cluster/decide/fullStrength.ts';
 import { type HeldLock, isKept } from '../heldLock.ts';
 import { shortName } from '../titles.ts';
 import type { Answer, ExecutionSummary, MembersView, UpkeepView } from '../views.ts';
+import { capitalized } from './words.ts';
 
 const none = (text = ''): Answer => ({ status: 'waiting', word: 'None', text });
 const unknown = (text: string): Answer => ({ status: 'aborted', word: 'Unknown', text });
-const changing = (word: string, text: string): Answer => ({ status: 'running', word, text });
+const changing = (word: string, text: string, ...ids: string[]): Answer => ({ status: 'running', word, text, ids });
 
 /** @param executions null if they are unknown */
 export function sayWhichMember(view: MembersView, executions: readonly ExecutionSummary[] | null): Answer {
@@ -29,8 +30,9 @@ export function sayWhichMember(view: MembersView, executions: readonly Execution
 
 function describeLoss({ lost, successors }: NonNullable<UpkeepView['loss']>, { joining = [] }: UpkeepView): Answer {
   const [what, names] = [describeLost(lost), successors.join(', ')];
-  if (successors.length === 0) return { status: 'caught', word: 'Waiting for a successor', text: `${what}.` };
-  if (successors.some((id) => joining.includes(id))) return changing(names, `Joining, because ${what}.`);
+  if (successors.length === 0)
+    return { status: 'caught', word: 'Waiting for a replacement instance', text: `${what}.` };
+  if (successors.some((id) => joining.includes(id))) return changing(names, `Joining, because ${what}.`, ...successors);
   return none(`${what}, and replaced by ${names}.`);
 }
 
@@ -52,41 +54,52 @@ function describeOperation(view: MembersView, { purpose, step }: HeldLock): Answ
   if (step !== undefined) return describeStep(view, step);
   const found = findChangeByAgents(view);
   if (found !== null) return found;
-  if (purpose === 'Drill') return changing(wait?.instanceId ?? 'The leader at the start', 'The drill makes it fail.');
-  if (wait !== undefined) return changing(wait.instanceId, '');
-  return describeState(activity?.state);
+  const text = purpose === 'Drill' ? 'The drill makes it fail.' : '';
+  if (wait !== undefined) return changing(wait.instanceId, text, wait.instanceId);
+  return purpose === 'Drill' ? changing('The leader at the start', text) : describeState(activity?.state);
 }
+
+/** By the states of AdoptCluster. */
+const removedMembers: Readonly<Record<string, string>> = {
+  'Remove an old member': 'The old members',
+  'All old members removed?': 'The old members',
+  'Remove a new member': 'The new members',
+  'All new members removed?': 'The new members',
+};
 
 /** An adoption notes no step: an agent chooses the member that it removes. */
 function describeState(state: string | undefined): Answer {
   if (state === undefined) return unknown('The running step could not be read.');
-  const removed = /^(?:Remove an?|All) (old|new) member/.exec(state)?.[1];
-  if (removed !== undefined) return changing(`The ${removed} members`, 'They are removed one at a time.');
-  return none();
+  const removed = removedMembers[state];
+  return removed === undefined ? none() : changing(removed, 'They are removed one at a time.');
 }
 
 function describeStep(view: MembersView, step: OperationStep): Answer {
   const { position, change } = step;
-  const instance = describeInstance(step).replace(/^a /, 'A ');
+  const instance = capitalized(describeInstance(step));
   if (change === 'measures') return none(`${instance} measures the round trip, before it joins.`);
   if (change === 'restarts') {
     const id = view.upkeep.drained ?? view.upkeep.wait?.instanceId;
-    return changing(id ? nameInstance(view, id) : 'Each in turn', 'It restarts with the new election timeout.');
+    const text = 'It restarts with the new election timeout.';
+    return id ? changingInstances(view, [id], text) : changing('Each in turn', text);
   }
-  if (change !== undefined) return changing(instance, `It ${change}, in ${position}.`);
+  if (change !== undefined) return changing(instance, `It ${change}, in ${position}.`, step.instanceId);
   // In a replacement, another follower leaves in place of the chosen one if that keeps the zones balanced.
   const leaving = position.startsWith('instance') ? view.upkeep.leaving?.[0] : undefined;
-  return changing(nameInstance(view, leaving ?? step.instanceId), `It is ${position}.${describeNext(step)}`);
+  return changingInstances(view, [leaving ?? step.instanceId], `It is ${position}.${describeNext(step)}`);
 }
 
 /** The agents also restart, add and remove members by themselves. */
 function findChangeByAgents(view: MembersView): Answer | null {
   const { drained, joining = [], leaving = [] } = view.upkeep;
-  const name = (ids: readonly string[]): string => ids.map((id) => nameInstance(view, id)).join(', ');
-  if (drained !== undefined) return changing(name([drained]), 'It restarts.');
-  if (leaving.length > 0) return changing(name(leaving), leaving.length === 1 ? 'It leaves.' : 'They leave.');
-  if (joining.length > 0) return changing(name(joining), joining.length === 1 ? 'It joins.' : 'They join.');
+  if (drained !== undefined) return changingInstances(view, [drained], 'It restarts.');
+  if (leaving.length > 0) return changingInstances(view, leaving, leaving.length === 1 ? 'It leaves.' : 'They leave.');
+  if (joining.length > 0) return changingInstances(view, joining, joining.length === 1 ? 'It joins.' : 'They join.');
   return null;
+}
+
+function changingInstances(view: MembersView, ids: readonly string[], text: string): Answer {
+  return changing(ids.map((id) => nameInstance(view, id)).join(', '), text, ...ids);
 }
 
 /** Adds the region if there are two. */

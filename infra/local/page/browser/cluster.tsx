@@ -32,7 +32,7 @@ export function Cluster({ view, links, executions, mayChange }: Props) {
   const { regions } = links;
   const changed = sayWhichMember(view, executions);
   const away = listAwayRegions(links.links);
-  const nodes = listNodes(view, changed.status === 'running' ? changed.word : '', away);
+  const nodes = listNodes(view, changed.ids ?? [], away);
   // Members of an adopted cluster have no zone.
   const regionOf = (zone: string) => regions.find((region) => region === regionOfZone(zone)) ?? regions[0];
   const isTelling = changed.word !== 'Unknown' && (changed.word !== 'None' || changed.text !== '');

@@ -49,7 +49,7 @@ export function GraphPane({ arn, version, state, select }: Props) {
           {outer.execution !== null && <a href={hashOf(outer)}>Show the outer steps</a>}
         </h2>
       </StepGraph>
-      {drawn?.purpose?.match(/^(Downgrade|Rollback)/) && (
+      {drawn?.goesBack && (
         <p class="remark">This goes back to the older release. The states say “upgrade” in both directions.</p>
       )}
       {state !== null && (

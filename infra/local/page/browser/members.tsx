@@ -60,7 +60,7 @@ function Member({ member }: { member: MemberView }) {
       <td data-label="Serves">
         {member.serves === null ? '–' : transportWords[member.serves.transport]}
         {member.serves?.certificateEndsAt != null && (
-          <small>certificate until {member.serves.certificateEndsAt.slice(0, 10)}</small>
+          <small>certificate expires {member.serves.certificateEndsAt.slice(0, 10)}</small>
         )}
       </td>
       <td data-label="Database">

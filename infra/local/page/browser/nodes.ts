@@ -16,10 +16,14 @@ export interface Node extends Look, Pick<MemberView, 'instanceId' | 'name' | 'zo
 
 /**
  * Returns the instances, and the voters that have none.
- * @param changed contains the ids of the instances that are being changed
+ * @param changed the ids of the instances that are being changed
  * @param away the regions that were taken away
  */
-export function listNodes({ members, upkeep }: MembersView, changed: string, away: readonly string[]): readonly Node[] {
+export function listNodes(
+  { members, upkeep }: MembersView,
+  changed: readonly string[],
+  away: readonly string[],
+): readonly Node[] {
   const present = members.map((member): Node => {
     const isAway = away.includes(regionOfZone(member.zone) ?? '');
     const look = isAway ? ({ status: 'failed', state: 'no answer' } as const) : describeState(member, upkeep);

@@ -1,12 +1,14 @@
 /** One operation: its status, Stop or Redrive, and its short list of steps. */
 
 import { useState } from 'preact/hooks';
+import { getHeading } from '#model/reports/codes.ts';
 import { executionStatus } from '../executionStatus.ts';
 import { canRedrive, type HeldLock } from '../heldLock.ts';
 import { shortName } from '../titles.ts';
 import type { Answer, ExecutionView, StepView } from '../views.ts';
 import { sayWhatStopLeaves } from './answers.ts';
 import { executionPath, getJson, postJson } from './api.ts';
+import { Runbook } from './attention.tsx';
 import { Button } from './button.tsx';
 import { Dialog } from './dialog.tsx';
 import { useLoaded } from './loaded.ts';
@@ -14,7 +16,8 @@ import { Mark } from './mark.tsx';
 import { Plan } from './plan.tsx';
 import { Duration, Steps } from './steps.tsx';
 import { Sentence, Text } from './text.tsx';
-import { findHaltCause, markOf, statusLine, timeOf } from './words.ts';
+import { WaysOut } from './waysOut.tsx';
+import { findHaltCause, markOf, repeatsMark, statusLine, timeOf } from './words.ts';
 
 interface Props {
   readonly arn: string;
@@ -54,6 +57,7 @@ export function Operation({ arn, version, mayChange, held, runs }: Props) {
       {view && (
         <>
           <Summary {...{ view, path, mayChange, held, runs }} />
+          <WaysOut ways={view.ways} origin={view} />
           {view.plan ? <Plan plan={view.plan} /> : <Steps steps={view.isRefused ? [] : steps} />}
           <Data view={view} path={path} />
         </>
@@ -72,10 +76,10 @@ function Summary({ view, path, mayChange, held, runs }: SummaryProps) {
   const isRunning = executionStatus(view.status) === 'running';
   const holdsLock = held?.holder === executionArn;
   const cause = findHaltCause(view);
-  const mark = markOf(view);
+  const code = view.explanation?.code;
+  // That section is about the fields of an input, which the form checks.
+  const runbook = code !== undefined && code !== 'invalid-input' && <Runbook heading={getHeading(code)} />;
   const line = isRunning && holdsLock && runs ? runs.text : statusLine(view);
-  // The mark and the steps say the same.
-  const isRepeated = ['SUCCEEDED', 'ABORTED'].includes(view.status) && line.startsWith(mark.word);
   return (
     <>
       <h2>
@@ -84,7 +88,7 @@ function Summary({ view, path, mayChange, held, runs }: SummaryProps) {
       </h2>
       <div class="heading">
         <p>
-          <Mark {...mark} />{' '}
+          <Mark {...markOf(view)} />{' '}
           <Duration beganAtMs={Date.parse(startDate ?? '')} endedAtMs={stopDate ? Date.parse(stopDate) : undefined} />
         </p>
         {mayChange && isRunning && <Stop key={path} path={path} leaves={sayWhatStopLeaves(view, held)} />}
@@ -92,13 +96,16 @@ function Summary({ view, path, mayChange, held, runs }: SummaryProps) {
           <Button act={() => postJson(`${path}/redrive`, {})}>Redrive (continue)</Button>
         )}
       </div>
-      <p class={isRepeated ? 'unseen' : undefined} role="status" aria-label="Execution status">
+      <p class={repeatsMark(view) ? 'unseen' : undefined} role="status" aria-label="Execution status">
         <Sentence text={line} />
       </p>
-      {cause !== null && (
+      {cause === null ? (
+        runbook
+      ) : (
         <details class="cause">
           <summary>Cause</summary>
           <p>{cause}</p>
+          {runbook}
         </details>
       )}
     </>

@@ -18,6 +18,7 @@ import { chooseShown, findOperation } from './shown.ts';
 import { StartDialog, type Wish } from './start.tsx';
 import { KnownMembers } from './text.tsx';
 import { useMayChange } from './token.ts';
+import { Operated } from './waysOut.tsx';
 
 /** Polling interval during the deployment: no event announces the first state machine. */
 const emptyPollMs = 2000;
@@ -50,63 +51,61 @@ export function Page() {
 
   return (
     <KnownMembers.Provider value={members?.members ?? []}>
-      <Header view={members} connected={connected}>
-        {hasHome && <Button act={() => setShowsHistory(true)}>History</Button>}
-        {mayStart && <Button act={() => setWish({})}>New operation</Button>}
-      </Header>
-      <main class={shown === null ? undefined : 'with-graph'}>
-        <Cluster view={members} links={links} executions={readList} mayChange={mayChange} />
-        <div class="work">
-          {members && (
-            <Attention
-              hasRegions={regions.length > 1}
-              view={members}
-              executions={readList}
-              mayChange={mayChange}
-              wish={mayStart ? setWish : null}
+      <Operated.Provider value={{ locationOptions: upkeep?.locationOptions ?? '', wish: mayStart ? setWish : null }}>
+        <Header view={members} connected={connected}>
+          {hasHome && <Button act={() => setShowsHistory(true)}>History</Button>}
+          {mayStart && <Button act={() => setWish({})}>New operation</Button>}
+        </Header>
+        <main class={shown === null ? undefined : 'with-graph'}>
+          <Cluster view={members} links={links} executions={readList} mayChange={mayChange} />
+          <div class="work">
+            {members && (
+              <Attention hasRegions={regions.length > 1} view={members} executions={readList} mayChange={mayChange} />
+            )}
+            {shown === null ? (
+              <NoOperation isKnown={executions.value !== null} awayHome={upkeep?.awayHome} />
+            ) : (
+              <Operation
+                arn={findOperation(list, shown)}
+                runs={members && sayWhatRuns(members, readList)}
+                {...{ version, mayChange, held }}
+              />
+            )}
+          </div>
+          {shown !== null && (
+            <GraphPane
+              arn={shown}
+              version={version}
+              state={selection.state}
+              select={(state, of) =>
+                select({ execution: state === null ? selection.execution && findOperation(list, shown) : of, state })
+              }
             />
           )}
-          {shown === null ? (
-            <NoOperation isKnown={executions.value !== null} awayHome={upkeep?.awayHome} />
-          ) : (
-            <Operation
-              arn={findOperation(list, shown)}
-              runs={members && sayWhatRuns(members, readList)}
-              {...{ version, mayChange, held }}
+        </main>
+        {showsHistory && (
+          <Dialog title="History" close={() => setShowsHistory(false)}>
+            <Executions
+              list={executions.value?.executions ?? null}
+              error={executions.error}
+              shown={shown}
+              chosen={() => setShowsHistory(false)}
             />
-          )}
-        </div>
-        {shown !== null && (
-          <GraphPane
-            arn={shown}
-            version={version}
-            state={selection.state}
-            select={(state, of) =>
-              select({ execution: state === null ? selection.execution && findOperation(list, shown) : of, state })
-            }
+          </Dialog>
+        )}
+        {wish !== null && members !== null && machines.value !== null && (
+          <StartDialog
+            // A way out of a refused plan begins a new form.
+            key={wish}
+            machines={machines.value.stateMachines}
+            view={members}
+            regions={regions}
+            started={showStarted}
+            close={() => setWish(null)}
+            {...{ wish, version }}
           />
         )}
-      </main>
-      {showsHistory && (
-        <Dialog title="History" close={() => setShowsHistory(false)}>
-          <Executions
-            list={executions.value?.executions ?? null}
-            error={executions.error}
-            shown={shown}
-            chosen={() => setShowsHistory(false)}
-          />
-        </Dialog>
-      )}
-      {wish !== null && members !== null && machines.value !== null && (
-        <StartDialog
-          machines={machines.value.stateMachines}
-          view={members}
-          regions={regions}
-          started={showStarted}
-          close={() => setWish(null)}
-          {...{ wish, version }}
-        />
-      )}
+      </Operated.Provider>
     </KnownMembers.Provider>
   );
 }

@@ -12,7 +12,7 @@ export function Plan({ plan }: { plan: PlanView }) {
         {details && <pre>{details}</pre>}
       </div>
     );
-  const { title, steps, warnings = [], changes, lost, undo } = plan;
+  const { title, steps, warnings = [], changes, lost, undo, commands } = plan;
   const parts = Object.entries({ Warning: warnings, Changes: changes, Lost: lost, Undo: undo });
   return (
     <div class="plan">
@@ -32,7 +32,7 @@ export function Plan({ plan }: { plan: PlanView }) {
               <dt>{term}</dt>
               <dd>
                 {texts.map((text) => (
-                  <p key={text}>{text.startsWith('npx ') ? <code>{text}</code> : capitalized(text)}</p>
+                  <p key={text}>{commands?.includes(text) ? <code>{text}</code> : capitalized(text)}</p>
                 ))}
               </dd>
             </div>

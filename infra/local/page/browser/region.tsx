@@ -34,7 +34,7 @@ export function Region({ region, at, nodes, isAway, view, links, mayChange, show
   return (
     <article class={`region at-${at}${isAway ? ' away' : ''}`} aria-label={region}>
       <h3>
-        {region} {hasRegions && at === 0 && <small>home</small>} {isAway && <small class="fault">✕ away</small>}
+        {region} {hasRegions && at === 0 && <small>home</small>} {isAway && <small class="fault">✕ outage</small>}
       </h3>
       {mayChange && (hasRegions || isAway) && (
         <Button

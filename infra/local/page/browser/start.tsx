@@ -38,7 +38,7 @@ export function StartDialog({ wish: { way, ...wish }, machines, view, regions, v
   const surroundings = { members: view.members, regions, releases: releases.value?.releases ?? [] };
   const held = view.upkeep.lock?.held ?? null;
   const input = machine && (way?.input ?? suggestInput(machine, surroundings, held));
-  const note = way ? way.remark && `${way.remark}.` : describeHalt(held);
+  const note = way ? describeWay(way) : describeHalt(held);
   return (
     <Dialog title={way ? capitalized(way.goal) : 'New operation'} isWide close={close}>
       {way === undefined && <OperationChoice machines={offered} {...{ chosen, choose }} />}
@@ -49,7 +49,7 @@ export function StartDialog({ wish: { way, ...wish }, machines, view, regions, v
         <StartForm
           key={chosen}
           stateMachineArn={machine.stateMachineArn}
-          firstInput={formatInput(omitFields(input, 'dryRun'))}
+          firstInput={formatInput(omitFields(input, 'dryRun'), way?.asks)}
           Fields={way ? undefined : mainOperations[chosen]?.Fields}
           isFinal={way?.isFinal === true}
           {...{ surroundings, version, started }}
@@ -65,6 +65,11 @@ function suggestInput({ name, exampleInput }: StateMachineView, surroundings: Su
   if (main === undefined) return JSON.parse(exampleInput) as Input;
   if (held?.status !== 'RUNNING') return main.suggest(surroundings);
   return `“${titleOfMachine(held.purpose)}” is running, and holds the lock. Wait for its end, or stop it.`;
+}
+
+function describeWay({ remark, asks = {} }: WayOut): string {
+  const requests = Object.values(asks).map((placeholder) => `Replace ${placeholder} with your value, as JSON.`);
+  return [...(remark ? [`${remark}.`] : []), ...requests].join(' ');
 }
 
 function describeHalt(held: HeldLock | null): string | null {

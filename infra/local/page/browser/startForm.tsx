@@ -14,6 +14,7 @@ import { Plan } from './plan.tsx';
 import { inputToPlan, inputToStart } from './plannedInput.ts';
 import type { Input, mainOperations, Surroundings } from './startFields.tsx';
 import { Sentence, Text } from './text.tsx';
+import { WaysOut } from './waysOut.tsx';
 import { statusLine } from './words.ts';
 
 interface Props {
@@ -115,6 +116,7 @@ export function StartForm({ stateMachineArn, firstInput, Fields, isFinal, surrou
       <div role="status" aria-label="Plan">
         {planPath !== null && <Planned view={planned} />}
       </div>
+      {planned && <WaysOut ways={planned.ways} origin={planned} />}
       <div class="buttons end">
         <CopyButton key={text} text={text} what="JSON" />
         {needsPlan && (

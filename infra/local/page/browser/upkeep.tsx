@@ -64,7 +64,7 @@ function housekeepingWords(housekeeping: UpkeepView['housekeeping']): { status: 
   if (housekeeping === null) return unknown;
   if (housekeeping.paused !== null) return { status: 'running', word: 'paused' };
   const { length } = housekeeping.findings;
-  return length === 0 ? { status: 'succeeded', word: 'in order' } : { status: 'failed', word: `${length} found` };
+  return length === 0 ? { status: 'succeeded', word: 'no findings' } : { status: 'failed', word: `${length} found` };
 }
 
 function archiveWords(archive: UpkeepView['archive']): { status: StateStatus; word: string } {

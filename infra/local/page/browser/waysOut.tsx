@@ -1,51 +1,55 @@
 /** The ways out. A button only opens the form, so that the operator reads the plan before the start. */
 
+import { createContext } from 'preact';
+import { useContext } from 'preact/hooks';
 import type { WayOut } from '#model/reports/wayOut.ts';
-import { isUnlock } from '../../../../tasks/advice/decide/wayOut.ts';
-import { formatCommand } from '../commands.ts';
-import type { UpkeepView } from '../views.ts';
+import type { Located } from '../commands.ts';
+import { decideWayAction, type Origin } from '../wayAction.ts';
 import { Button, CopyButton } from './button.tsx';
 import type { Wish } from './start.tsx';
 import { Sentence } from './text.tsx';
 import { capitalized } from './words.ts';
 
+/** The cluster of the page. `wish` opens the form, and is null if no operation can start. */
+export const Operated = createContext<Located & { readonly wish: ((wish: Wish) => void) | null }>({ wish: null });
+
 interface Props {
-  readonly upkeep: UpkeepView;
-  /** Null on a read-only page. */
-  readonly wish: ((wish: Wish) => void) | null;
+  readonly ways: readonly WayOut[] | undefined;
+  readonly origin?: Origin | undefined;
 }
 
-export function WaysOut({ upkeep, wish }: Props) {
-  const ways = upkeep.lock?.held?.ways ?? upkeep.waysWithoutLock ?? [];
+export function WaysOut({ ways = [], origin }: Props) {
   if (ways.length === 0) return null;
   return (
     <ol class="ways" aria-label="Ways out, the best first">
       {ways.map((way, at) => (
-        <li key={way.goal}>
-          <Way way={way} isBest={at === 0} {...{ upkeep, wish }} />
+        <li key={JSON.stringify(way)}>
+          <Way way={way} isBest={at === 0} origin={origin} />
         </li>
       ))}
     </ol>
   );
 }
 
-function Way({ way, isBest, upkeep, wish }: Props & { way: WayOut; isBest: boolean }) {
+function Way({ way, isBest, origin }: { way: WayOut; isBest: boolean; origin: Origin | undefined }) {
+  const { wish, ...cluster } = useContext(Operated);
+  const action = decideWayAction(way, cluster, origin);
   const goal = <Sentence text={capitalized(way.goal)} />;
-  if (way.machine !== null && wish !== null) {
+  if (action !== null && 'machine' in action && wish !== null) {
     const isSafe = !way.isFinal && ['resume', 'back'].includes(way.kind);
     return (
-      <Button kind={isBest && isSafe ? 'primary' : ''} act={() => wish({ way })}>
+      <Button kind={isBest && isSafe ? 'primary' : ''} act={() => wish({ way: { ...way, ...action } })}>
         {goal}…{way.isFinal && <small class="fault"> Shows a plan first. Only the step itself cannot be undone.</small>}
       </Button>
     );
   }
-  const command = isUnlock(way) ? formatCommand('unlock', upkeep) : null;
   return (
     <p>
       <strong>{goal}.</strong> {way.remark && <Sentence text={`${way.remark}. `} />}
-      {command && (
+      {way.command?.[0] === 'aws' && 'First export the AWS variables that the cluster printed at its start. '}
+      {action !== null && 'command' in action && (
         <>
-          <code>{command}</code> <CopyButton text={command} what="the command" />
+          <code>{action.command}</code> <CopyButton text={action.command} what="the command" />
         </>
       )}
     </p>

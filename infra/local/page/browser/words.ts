@@ -6,6 +6,8 @@ import { durationText } from '../../../cli/shared/text.ts';
 import { formatCommand, type Located } from '../commands.ts';
 import { executionStatus } from '../executionStatus.ts';
 import { type HeldLock, isKept } from '../heldLock.ts';
+import { shortName } from '../titles.ts';
+import { startedBy } from '../validate.ts';
 import type { ExecutionSummary, ExecutionView, MemberView, StateProgress, StateStatus, UpkeepView } from '../views.ts';
 
 export const stateMarks: Readonly<Record<StateStatus, string>> = {
@@ -27,14 +29,14 @@ export const stateWords: Readonly<Record<StateStatus, string>> = {
 };
 
 /** Returns the colour and the word for an execution. */
-export function markOf({ status, isDryRun, missed, onlyRead, isRefused, parent, result }: ExecutionSummary): {
+export function markOf({ status, isDryRun, missed, onlyRead, isRefused, parent, result, isIdle }: ExecutionSummary): {
   readonly status: StateStatus;
   readonly word: string;
 } {
   if (missed !== undefined) return { status: 'failed', word: 'Incomplete' };
   if (onlyRead !== undefined) return { status: 'waiting', word: 'Only read' };
   if (isRefused) return { status: 'aborted', word: parent === null ? 'Refused' : 'Skipped' };
-  if (result !== undefined) return { status: result.startsWith('Nothing') ? 'waiting' : 'succeeded', word: result };
+  if (result !== undefined) return { status: isIdle ? 'waiting' : 'succeeded', word: result };
   if (isDryRun && status === 'SUCCEEDED') return { status: 'waiting', word: 'Planned' };
   return { status: executionStatus(status), word: executionWords[status] ?? status };
 }
@@ -71,14 +73,25 @@ export function statusLine(view: ExecutionView): string {
   if (view.missed !== undefined) return view.missed;
   if (view.onlyRead !== undefined) return view.onlyRead;
   if (status === 'SUCCEEDED') return isDryRun ? 'Dry run: nothing was changed' : `${describeSuccess(view)}${took}`;
-  if (view.isRefused) return `Refused: ${explanation?.text ?? cause}`;
-  if (explanation?.finding !== undefined)
-    return `${view.parent === null ? 'Halted' : 'Failed'}: ${explanation.finding}.`;
-  const why = [cause?.startsWith(error ?? '') ? null : error, cause].filter(Boolean).join(': ');
+  const text = explanation?.text ?? cause;
+  if (view.isRefused) return `Refused: ${text}`;
+  if (explanation?.summary !== undefined) {
+    // The operation that has started an internal machine may continue.
+    const lead = startedBy(shortName(view.stateMachineArn)) === null ? 'Halted' : 'Step failed';
+    return `${lead}. ${capitalized(explanation.finding === undefined ? explanation.text : `${explanation.finding}.`)}`;
+  }
+  const why = status === 'ABORTED' ? text || error : [error, text].filter(Boolean).join(': ');
   return `${describePlace(view)}${took}${why ? `. ${why}` : ''}`;
 }
 
-/** Returns the details of a halt, without its advice; null for other ends, whose status line has the whole cause. */
+/** Returns whether the status line says no more than the mark and the steps. */
+export function repeatsMark(view: ExecutionView): boolean {
+  const { status, missed, onlyRead, isDryRun, redrives } = view;
+  if (status !== 'SUCCEEDED') return status === 'ABORTED';
+  return (missed ?? onlyRead) === undefined && !isDryRun && redrives === 0 && !hasPaused(view);
+}
+
+/** Returns the details of a halt; null if the status line has them. */
 export function findHaltCause({ explanation, isRefused }: ExecutionView): string | null {
   return explanation?.finding === undefined || isRefused ? null : explanation.text;
 }
@@ -102,10 +115,12 @@ export function describePlace({ status, states }: ExecutionView): string {
   return `${executionWords[status] ?? status}${where && status !== 'SUCCEEDED' ? ` in ${where.name}` : ''}`;
 }
 
-function describeSuccess({ states, redrives, result = 'Succeeded' }: ExecutionView): string {
-  const hasPaused = states.some(({ name, status }) => name === stateNames.upgradePaused && status === 'succeeded');
-  if (hasPaused) return 'Paused with the lock held';
-  return redrives === 0 ? result : 'Redriven, and succeeded';
+const hasPaused = ({ states }: ExecutionView): boolean =>
+  states.some(({ name, status }) => name === stateNames.upgradePaused && status === 'succeeded');
+
+function describeSuccess(view: ExecutionView): string {
+  if (hasPaused(view)) return 'Paused with the lock held';
+  return view.redrives === 0 ? (view.result ?? 'Succeeded') : 'Redriven, and succeeded';
 }
 
 /** Times are in UTC, as in the commands and the logs. */

@@ -145,7 +145,7 @@ describe('a change', () => {
     ],
     [{ from: 'peers', to: 'aws', cut: true }, 'to', "allowed with 'peers': a region, a zone or an instance id"],
     [{ from: 'i-a', to: 'aws', delayMs: 5 }, 'delayMs', 'a delay is only possible between two regions'],
-    [{ from: 'i-a', to: 'i-a', cut: true }, 'to', 'cannot be cut off from itself'],
+    [{ from: 'i-a', to: 'i-a', cut: true }, 'to', 'has no link to itself'],
     [{ from: ireland, to: frankfurt, delayMs: -1 }, 'delayMs', 'is -1; allowed: 0 to 60000 milliseconds'],
     [{ from: ireland, to: frankfurt, delayMs: Number.NaN }, 'delayMs', 'allowed: 0 to 60000'],
     [{ from: ireland, to: frankfurt, jitterMs: '5' as never }, 'jitterMs', 'is "5"; allowed: 0 to 60000'],

@@ -90,7 +90,11 @@ test.each([
 ])('a loss %s names the member and its successor', (_, operation) => {
   const instances = [instance(1), instance(2), instance(4, { agent: agent(4, waiting) })];
   const answer = sayWhichMember(showOnPage({ ...withGroup({ instances }), ...operation }), []);
-  expect(answer).toMatchObject({ word: 'i-00000004', text: expect.stringContaining('i-00000003 was lost') });
+  expect(answer).toMatchObject({
+    word: 'i-00000004',
+    ids: ['i-00000004'],
+    text: expect.stringContaining('i-00000003 was lost'),
+  });
 });
 
 test('the drained member of a step restarts only if its execution still runs', () => {
@@ -132,7 +136,7 @@ test('without the home region, a voter that counts as up is drawn as up, also be
   const facts = withAgents(null, {}, { health: late.health, answersReads: true });
   const upkeep = upkeepWithoutStatus({ text: 'away', heading: 'home-region-silent' }, facts.group.instances);
   expect(upkeep.voters[2]?.state).toBe('up');
-  expect(listNodes({ ...showOnPage(facts), upkeep }, '', [])[2]).toMatchObject({ status: 'succeeded', state: '' });
+  expect(listNodes({ ...showOnPage(facts), upkeep }, [], [])[2]).toMatchObject({ status: 'succeeded', state: '' });
 });
 
 test.each<[string, Partial<UpgradeRecord>]>([

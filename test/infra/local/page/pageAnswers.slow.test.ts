@@ -2,8 +2,10 @@
 
 import { expect } from '@jest/globals';
 import type { Problem } from '#model/reports/problems.ts';
+import { toAmend, toRun, type WayOut } from '#model/reports/wayOut.ts';
 import { buildWait } from '../../../../tasks/advice/decide/wayOut.ts';
 import { parentField } from '../../../../tasks/input/machineInput.ts';
+import { stateNames } from '../../../../workflows/states/stateNames.ts';
 import { partly } from '../../../partly.ts';
 import { describeInChromium } from './chromium.ts';
 import { inspect, laptop } from './looks.ts';
@@ -56,8 +58,13 @@ describeInChromium('the first screen', (see) => {
       expect(await page.getByRole('dialog').textContent()).toMatch(/no lost member is replaced.*Redrive/);
       await button(page, 'Cancel').click();
 
-      const cause = `Halted at member 2 of 3: it crashes. Fix the cause, then choose Redrive. Details: panic: bad page`;
-      rehearsal.end(holder, 'FAILED', { cause });
+      rehearsal.fail(holder, stateNames.upgradeHalted, {
+        error: 'MemberCrashLooping',
+        code: 'member-crash-looping',
+        text: 'panic: bad page',
+        finding: 'at member 2 of 3: it crashes',
+        summary: 'Halted at member 2 of 3: it crashes. Fix the cause, then choose Redrive.',
+      });
       holdLock('FAILED', { text: 'the upgrade has stopped', heading: 'upgrade-halted' });
       rehearsal.setMembers([member(1), member(2), member(3)]);
       const toDo = /Yes.*way out.*no lost member is replaced/;
@@ -130,6 +137,43 @@ describeInChromium('the first screen', (see) => {
     expect(JSON.parse(await page.getByLabel('(JSON)').inputValue())).toEqual(way.input);
     await expectAnswers(page, { toDo: /^Yes/ });
   });
+
+  see(
+    'has a button for the way out of a refusal, and a command for that of a problem',
+    async ({ page, rehearsal }) => {
+      const readForm = () => page.getByLabel('(JSON)').inputValue();
+      const refuse = (arn: string, text: string, way: WayOut) =>
+        rehearsal.fail(arn, stateNames.upgradeRefused, {
+          error: 'V2StoreNotEmpty',
+          code: 'v2-store-not-empty',
+          text,
+          ways: [way],
+        });
+      const refused = rehearsal.start('first', '{"to": "3.6"}', machineCalled('RollingUpgrade'));
+      refuse(refused, 'the v2 store has 3 keys', toAmend('delete these keys', { v2Keys: 'delete' }));
+      const ways = [toRun('keep every write', 'aws', 'ec2', 'start-instances', '--instance-ids', second)];
+      const problem = { text: `${second} is stopped`, heading: 'quorum-needs-instances', ways } as const;
+      rehearsal.setUpkeep({ ...inOrder, problems: [problem] });
+      await expectAnswers(page, { running: /Refused: the v2 store has 3 keys/ });
+      await page.getByText(/^aws --endpoint-url .* ec2 start-instances/).waitFor();
+      await page.locator('.state').first().waitFor();
+      expect(await inspect(page, 'scripted-ways')).toEqual([]);
+
+      await button(page, 'Delete these keys…').click();
+      expect(JSON.parse(await readForm())).toEqual({ to: '3.6', v2Keys: 'delete' });
+      expect(await button(page, 'Start').count()).toBe(0);
+      await button(page, 'Show the plan').click();
+      await page.getByText('A dry run makes the plan').waitFor();
+      const starts = rehearsal.calls.filter(({ operation }) => operation === 'StartExecution');
+      const [name] = starts.map(({ input }) => (input as { name: string }).name);
+      const way = toAmend('choose another release', {}, { asks: { to: 'RELEASE' }, omits: ['v2Keys'] });
+      refuse(refused.replace(/first$/, name ?? ''), 'no such release', way);
+      await button(page.getByRole('dialog'), 'Choose another release…').click();
+      await page.getByText('Replace RELEASE').waitFor();
+      expect(await readForm()).toBe('{"to": RELEASE}');
+    },
+    { viewport: laptop },
+  );
 
   see('calls waiting enough only while clients are served', async ({ page, rehearsal }) => {
     const waiting = { ...inOrder, problems: [atRisk], waysWithoutLock: [buildWait('wait for the region')] };

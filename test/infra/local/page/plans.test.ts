@@ -1,12 +1,15 @@
 /** What the page says about plans and reads, and the commands that it prints. */
 import { execFileSync } from 'node:child_process';
 import { describe, expect, test } from '@jest/globals';
+import { ownProgram, toAmend, toRun, toStart } from '#model/reports/wayOut.ts';
 import type { Plan } from '../../../../infra/cli/shared/form.ts';
-import { membersView } from '../../../../infra/local/page/api.ts';
 import { markOf, pretty, statusLine } from '../../../../infra/local/page/browser/words.ts';
 import { execution, executions } from '../../../../infra/local/page/executions.ts';
+import { decideWayAction } from '../../../../infra/local/page/wayAction.ts';
+import { buildUnlock } from '../../../../tasks/advice/decide/wayOut.ts';
+import { parentField } from '../../../../tasks/input/machineInput.ts';
 import { nestedJson } from '../../../nestedJson.ts';
-import { inOrder, machineCalled, member, rehearse } from './rehearsal.ts';
+import { machineCalled, rehearse } from './rehearsal.ts';
 
 const folder = "/tmp/Ann's $& cluster";
 const locationOptions = `--data '/tmp/Ann'\\''s $& cluster'`;
@@ -24,7 +27,7 @@ function open() {
 }
 
 const wordsOf = (command = ''): string[] =>
-  execFileSync('sh', ['-c', `printf '%s\\n' ${command}`], { encoding: 'utf8' })
+  execFileSync('sh', ['-c', `AWS_ENDPOINT_URL=local; printf '%s\\n' ${command}`], { encoding: 'utf8' })
     .trimEnd()
     .split('\n');
 
@@ -35,6 +38,7 @@ describe('a restore of keys', () => {
     const { plan } = await open().view('RestoreKeys', { key, put: true, dryRun: true }, { keys: 1, at, put });
     expect(plan?.details?.join('\n')).toContain('/a b');
     expect(wordsOf((plan as Plan).undo[0]).slice(2, 7)).toEqual(['restore', '--data', folder, '--key', key]);
+    expect(plan).toHaveProperty('commands', [(plan as Plan).undo[0]]);
   });
 
   test.each([
@@ -57,22 +61,42 @@ describe('a restore of keys', () => {
   });
 });
 
-describe('the advice of agents and tasks addresses the cluster of the page', () => {
+describe('a way out', () => {
+  const origin = {
+    stateMachineArn: machineCalled('RecoverCluster'),
+    input: JSON.stringify({ action: 'undo', to: 'noon', leases: 'keep', [parentField]: 'arn' }),
+  };
+
+  test('opens the form of its machine, or of the request that it amends', () => {
+    const asks = { to: 'TIME' };
+    const form = { machine: 'RecoverCluster', input: { leases: 'keep', confirm: 'etcd' }, asks };
+    const amend = toAmend('go', { confirm: 'etcd' }, { asks, omits: ['action'] });
+    expect(decideWayAction(toStart('go', 'RecoverCluster', form.input, asks), {})).toEqual(form);
+    expect(decideWayAction(amend, {}, origin)).toEqual(form);
+    expect(decideWayAction(amend, {})).toBeNull();
+  });
+
   test.each([
-    ['Stop the client, which npx etcd-appliance top shows', `which npx etcd-appliance top ${locationOptions} shows`],
-    ['Decide with: etcd-appliance users', `with: npx etcd-appliance users ${locationOptions}`],
-    ['run: etcd-appliance recover --snapshot FILE', `npx etcd-appliance recover ${locationOptions} --snapshot FILE`],
-    ["run 'adopt --resume'", `run 'npx etcd-appliance adopt ${locationOptions} --resume'`],
-    ['Use a release of etcd-appliance that supports it', 'of etcd-appliance that supports it'],
-  ])('%s', async (text, printed) => {
-    const { rehearsal, source } = open();
-    rehearsal.setUpkeep({ ...inOrder, problems: [{ text, heading: 'bootstrap-failed' }] });
-    rehearsal.setMembers([member(1, { reasons: [text] })]);
-    const arn = rehearsal.start('failed');
-    rehearsal.end(arn, 'FAILED', { cause: text });
-    const { upkeep, members } = await membersView(source);
-    for (const shown of [upkeep.problems[0]?.text, members[0]?.reasons[0], (await execution(source, arn)).cause])
-      expect(shown).toContain(printed);
+    [buildUnlock('go'), ['npx', 'etcd-appliance', 'unlock', '--data', folder]],
+    [
+      toRun('go', ownProgram, 'top', '--key', 'a b'),
+      ['npx', 'etcd-appliance', 'top', '--data', folder, '--key', 'a b'],
+    ],
+    [toRun('go', 'etcdctl', 'alarm', 'list'), ['npx', 'etcd-appliance', 'etcdctl', '--data', folder, 'alarm', 'list']],
+    [toRun('go', 'aws', 'ec2', 'start-instances'), ['aws', '--endpoint-url', 'local', 'ec2', 'start-instances']],
+  ])('without a machine is a command for the cluster of the page: %j', (way, words) => {
+    const action = decideWayAction(way, { locationOptions });
+    expect(wordsOf(action && 'command' in action ? action.command : '')).toEqual(words);
+  });
+
+  test('of an output reaches the page', async () => {
+    const ways = [toStart('go', 'RotateInstances')];
+    expect((await open().view('TestRestore', {}, { ways })).ways).toEqual(ways);
+  });
+
+  test('writes the keys that were only read', async () => {
+    const { ways } = await open().view('RestoreKeys', { prefix: '/' }, { keys: 3, at });
+    expect(ways).toMatchObject([{ kind: 'amend', input: { put: true } }]);
   });
 });
 

@@ -9,6 +9,7 @@ import { backupsText } from '../../../../infra/cli/backups/text.ts';
 import { createLinks } from '../../../../infra/local/links/index.ts';
 import type { Change, PageSource, StatesCalls } from '../../../../infra/local/page/source.ts';
 import type { MemberView, UpkeepView } from '../../../../infra/local/page/views.ts';
+import type { Explanation } from '../../../../tasks/sharedTasks.ts';
 import { partly } from '../../../partly.ts';
 import { Story } from './story.ts';
 
@@ -75,6 +76,8 @@ export interface Rehearsal {
   event(arn: string, event: Omit<HistoryEvent, 'id' | 'timestamp'>): number;
   story(arn: string): Story;
   end(arn: string, status: 'SUCCEEDED' | 'FAILED', ending: { output?: string; error?: string; cause?: string }): void;
+  /** Ends an execution in a Fail state, after a state has explained its error. */
+  fail(arn: string, state: string, failure: Omit<Explanation, 'cause'>): void;
   setMembers(members: readonly MemberView[]): void;
   setUpkeep(upkeep: UpkeepView): void;
   /**
@@ -191,7 +194,7 @@ export function rehearse(machine: object = definition, regions: readonly string[
     },
   };
 
-  return {
+  const rehearsal: Rehearsal = {
     calls,
     event,
     start,
@@ -206,6 +209,11 @@ export function rehearse(machine: object = definition, regions: readonly string[
         previousEventId: execution.events.length,
         ...details,
       });
+    },
+    fail(arn, state, failure) {
+      const cause = 'for the console';
+      rehearsal.story(arn).enter('Fail', state, 0, { explanation: { ...failure, cause } });
+      rehearsal.end(arn, 'FAILED', { error: failure.error, cause });
     },
     setMembers(next) {
       members = next;
@@ -232,6 +240,7 @@ export function rehearse(machine: object = definition, regions: readonly string[
       },
     },
   };
+  return rehearsal;
 }
 
 export const inOrder: UpkeepView = {

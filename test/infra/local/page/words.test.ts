@@ -1,7 +1,14 @@
 import { describe, expect, test } from '@jest/globals';
 import { bytesText } from '../../../../infra/cli/shared/text.ts';
 import { hashOf, selectionOf } from '../../../../infra/local/page/browser/selection.ts';
-import { countOf, lockAdvice, lockWords, markOf, statusLine } from '../../../../infra/local/page/browser/words.ts';
+import {
+  countOf,
+  lockAdvice,
+  lockWords,
+  markOf,
+  repeatsMark,
+  statusLine,
+} from '../../../../infra/local/page/browser/words.ts';
 import type { ExecutionView, StateProgress } from '../../../../infra/local/page/views.ts';
 
 const visits = { running: 0, succeeded: 0, failed: 0, caught: 0, aborted: 0 };
@@ -34,6 +41,7 @@ const execution = (status: string, states: StateProgress[], changes: Partial<Exe
   error: null,
   cause: null,
   explanation: null,
+  ways: [],
   purpose: null,
   nested: null,
   isRedrivable: false,
@@ -69,6 +77,36 @@ describe('statusLine', () => {
   ])('%#', (view, line) => {
     expect(statusLine(view)).toBe(line);
   });
+});
+
+describe('an explained failure', () => {
+  const failure = { error: 'E', text: 'etcd has crashed', cause: 'for the console' };
+  const halt = { ...failure, summary: 'for the console', finding: 'at member 2 of 3 (i-2): it hangs' };
+  test.each<[string, Partial<ExecutionView>, string]>([
+    ['a halt', { explanation: halt }, 'Halted. At member 2 of 3 (i-2): it hangs.'],
+    ['a halt between members', { explanation: { ...halt, finding: 'the time is over' } }, 'Halted. The time is over.'],
+    ['a halt in Maintenance', { explanation: halt, parent: 'arn' }, 'Halted. At member 2 of 3 (i-2): it hangs.'],
+    ['a halt of 2.0', { explanation: { ...failure, summary: 'Halted: old advice' } }, 'Halted. etcd has crashed'],
+    [
+      'a hop',
+      { explanation: halt, parent: 'arn', stateMachineArn: 'etcd-UpgradeHop' },
+      'Step failed. At member 2 of 3 (i-2): it hangs.',
+    ],
+    ['a refusal', { explanation: failure, isRefused: true }, 'Refused: etcd has crashed'],
+    ['another failure', { explanation: failure }, 'Failed. E: etcd has crashed'],
+  ])('%s', (_, changes, line) => {
+    expect(statusLine(execution('FAILED', [], { error: 'E', cause: 'for the console', ...changes }))).toBe(line);
+  });
+});
+
+test.each<[string, Partial<ExecutionView>, boolean]>([
+  ['SUCCEEDED', {}, true],
+  ['ABORTED', {}, true],
+  ['SUCCEEDED', { redrives: 1 }, false],
+  ['SUCCEEDED', { missed: 'No key was restored.' }, false],
+  ['FAILED', {}, false],
+])('whether the status line of %s with %j repeats its mark: %s', (status, changes, repeats) => {
+  expect(repeatsMark(execution(status, [], changes))).toBe(repeats);
 });
 
 test('a count is only shown for several visits', () => {

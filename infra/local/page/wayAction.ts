@@ -1,0 +1,36 @@
+/** Decides what the page offers for a way out. Pure. */
+import { getCommand, type MachineName, ownProgram, type WayOut } from '#model/reports/wayOut.ts';
+import { omitFields } from '../../../tasks/advice/decide/wayOut.ts';
+import { parentField } from '../../../tasks/input/machineInput.ts';
+import { shellWords } from '../../cli/shared/text.ts';
+import { formatCommand, type Located } from './commands.ts';
+import { parseFields, shortName } from './titles.ts';
+import type { ExecutionView } from './views.ts';
+
+/** The execution whose request a way out of the kind `amend` repeats. */
+export type Origin = Pick<ExecutionView, 'stateMachineArn' | 'input'>;
+
+/** What a button fills into the form. The operator replaces the placeholders of `asks`. */
+interface Form extends Required<Pick<WayOut, 'input' | 'asks'>> {
+  readonly machine: MachineName;
+}
+
+/** Returns a form to open, or a command line to copy; null for `amend` without its request. */
+export function decideWayAction(way: WayOut, cluster: Located, origin?: Origin): Form | { command: string } | null {
+  const { kind, machine, input, asks = {}, omits = [] } = way;
+  if (machine !== null) return { machine, input: omitFields(input, ...Object.keys(asks)), asks };
+  if (kind !== 'amend') return { command: addressCommand(getCommand(way), cluster) };
+  if (origin === undefined) return null;
+  const kept = omitFields(parseFields(origin.input ?? '{}'), parentField, ...omits);
+  const amended = { ...way, machine: shortName(origin.stateMachineArn) as MachineName, input: { ...kept, ...input } };
+  return decideWayAction(amended, cluster);
+}
+
+function addressCommand(words: readonly string[], cluster: Located): string {
+  const [program, first = '', ...others] = words;
+  if (program === ownProgram) return formatCommand(first, cluster, ...others);
+  if (program === 'etcdctl') return formatCommand(program, cluster, ...words.slice(1));
+  // Without the variables that `npm start` prints, the shell refuses the command, which would otherwise reach AWS.
+  if (program === 'aws') return `aws --endpoint-url "\${AWS_ENDPOINT_URL:?}" ${shellWords(words.slice(1))}`;
+  return shellWords(words);
+}
