@@ -76,7 +76,7 @@ export const clientFields = {
   ),
   retiredAddresses: setting(
     names(retiredAddress, 'a list of addresses'),
-    'Addresses of clients that a deployment [may end](deploying.md#change-a-setting). Default: none',
+    'Addresses that clients use, and that a deployment [may remove](deploying.md#change-a-setting). Default: none',
   ),
   users: setting(
     users,

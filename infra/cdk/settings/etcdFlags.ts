@@ -22,7 +22,7 @@ const reserved: readonly (readonly [RegExp, string])[] = [
     'it changes the membership',
   ],
   [/^(data|wal)dir$/, 'it changes where the data is'],
-  [/^(unsafe|maxwals|maxsnapshots)/, 'it changes the durability of the data or of its log'],
+  [/^(unsafe|maxwals|maxsnapshots)/, 'it changes the durability of the data or of the WAL'],
   [/tls|cert|(key|ca|crl)file$|sanverification/, 'it changes TLS'],
   [/^listenclienthttpurls$/, 'use the setting separateHttpPort'],
   [/listen|advertise|addr$|^socket|^cors$|^hostwhitelist$|grpcgateway/, 'it changes the listeners'],

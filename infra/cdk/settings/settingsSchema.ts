@@ -183,7 +183,7 @@ const databaseFields = {
   tuneMemory: setting(boolean, "Fits [etcd's memory](database.md#memory) to the instance.", laterDefaults.tuneMemory),
   boundLog: setting(
     boolean,
-    "Keeps [etcd's log](sizing.md#the-log) within a quarter of the instance's memory, whatever the size of the values. A lasting load of large values restarts the members.",
+    "Keeps [etcd's Raft log in memory](sizing.md#the-log) within a quarter of the instance's memory, whatever the size of the values. A sustained load of large values restarts the members.",
     laterDefaults.boundLog,
   ),
 };

@@ -22,15 +22,24 @@ export function decideWayAction(way: WayOut, cluster: Located, origin?: Origin):
   if (kind !== 'amend') return { command: addressCommand(getCommand(way), cluster) };
   if (origin === undefined) return null;
   const kept = omitFields(parseFields(origin.input ?? '{}'), parentField, ...omits);
-  const amended = { ...way, machine: shortName(origin.stateMachineArn) as MachineName, input: { ...kept, ...input } };
-  return decideWayAction(amended, cluster);
+  // The checks that the operator has overridden stay so.
+  const lists = ['ignore', 'stopped']
+    .filter((field) => Array.isArray(kept[field]) && Array.isArray(input[field]))
+    .map((field) => [field, [...new Set([kept[field], input[field]].flat())]]);
+  const amended = { ...kept, ...input, ...Object.fromEntries(lists) };
+  return decideWayAction(
+    { ...way, machine: shortName(origin.stateMachineArn) as MachineName, input: amended },
+    cluster,
+  );
 }
 
 function addressCommand(words: readonly string[], cluster: Located): string {
-  const [program, first = '', ...others] = words;
-  if (program === ownProgram) return formatCommand(first, cluster, ...others);
-  if (program === 'etcdctl') return formatCommand(program, cluster, ...words.slice(1));
+  const [program = '', ...others] = words[0] === ownProgram ? words.slice(1) : words;
+  // All words after the cluster's options belong to etcdctl.
+  if (program === 'etcdctl') return formatCommand(program, cluster, ...others);
+  const takesCluster = !['runbook', 'list'].includes(program);
+  if (words[0] === ownProgram) return formatCommand(shellWords(words.slice(1)), takesCluster ? cluster : {});
   // Without the variables that `npm start` prints, the shell refuses the command, which would otherwise reach AWS.
-  if (program === 'aws') return `aws --endpoint-url "\${AWS_ENDPOINT_URL:?}" ${shellWords(words.slice(1))}`;
+  if (program === 'aws') return `aws --endpoint-url "\${AWS_ENDPOINT_URL:?}" ${shellWords(others)}`;
   return shellWords(words);
 }

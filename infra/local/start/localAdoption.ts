@@ -81,7 +81,7 @@ export function describeAdoption(settings: SettingValues, reached: Omit<Endpoint
           `The secret ${oldSecret.Name} needs its CA: see docs/adopting.md#rehearse. For the AWS CLI:`,
           `export AWS_ENDPOINT_URL=${awsEndpoint} AWS_DEFAULT_REGION=${region} AWS_ACCESS_KEY_ID=${credentials.accessKeyId} AWS_SECRET_ACCESS_KEY=${credentials.secretAccessKey}`,
         ]),
-    `To take it over, start AdoptCluster on the page, or begin with: ${commandFor({ data }, 'adopt', '--dry-run')}`,
+    `To adopt it, use the page, or begin with: ${commandFor({ data }, 'adopt', '--dry-run')}`,
     `Once the new members have joined, applications can use ${localEndpoints?.join(',')}.`,
   ];
 }

@@ -56,7 +56,7 @@ It uses the settings in cdk.json that apply locally. Options override them; the 
   --etcd X.Y[.Z]      etcd version, ${minors[0]} to ${minors.at(-1)}, or latest; see 'npm run etcd -- --list'  (${defaultEtcdVersion})
   --no-tls            uses plain HTTP; by default, every client needs a certificate signed by the cluster's CA
   --authority-generation N
-                      generation of the CA's key; increase it by one, then start RotateCertificateAuthority  (1)
+                      generation of the CA's key; increase it by one, then run 'rotate ca'  (1)
   --regions 1|2|3     number of regions; there is a delay between them  (1)
   --rtt-ms MS         round-trip time between the regions, 0 to 1000; 'npm run links' changes it later  (25)
   --legacy 3|5        starts an old cluster of the STUPS appliance (etcd 2.3.8), and a new stack that waits for AdoptCluster

@@ -1,4 +1,5 @@
 /** Saves the options of a cluster in its data folder, so that the next start resumes the same cluster. */
+
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { Fault } from '#model/reports/faults.ts';
@@ -6,6 +7,7 @@ import { firstWithTls, servesTls } from '#model/versions/minors.ts';
 import { compareVersions } from '#model/versions/versions.ts';
 import { writeDurably } from '../../../agent/host/files.ts';
 import { defaultEtcdVersion } from '../../cdk/settings/settingsSchema.ts';
+import { commandFor } from '../../cli/shared/clusterLocation.ts';
 import { readSmallFile } from '../../package/smallFile.ts';
 import { makeFolder } from '../aws/regions/folder.ts';
 import { convertChoice } from '../migration/oldChoice.ts';
@@ -154,9 +156,10 @@ function refuseChange(folder: string, option: string, saved: unknown, given: unk
 function refuseOtherTransport(folder: string, saved: boolean, given: boolean | undefined): void {
   if (given === undefined || given === saved) return;
   const how = saved ? 'with TLS' : 'without TLS';
+  const migrate = commandFor({ data: folder }, 'migrate tls', '--to', given ? 'tls' : 'plain');
   throw new Fault(
     'InvalidInput',
-    `${given ? '--tls' : '--no-tls'} was given, but the cluster in ${folder} was created ${how}: omit the option and start ` +
-      'MigrateToTls, add --fresh to delete the cluster and create a new one, or choose another folder with --data',
+    `${given ? '--tls' : '--no-tls'} was given, but the cluster in ${folder} was created ${how}. Add --fresh to delete it and ` +
+      `create a new one, or choose another folder with --data. To keep its data, omit the option, and then run: ${migrate}`,
   );
 }

@@ -15,10 +15,10 @@ import { useLoaded } from './loaded.ts';
 import { NoOperation, Operation } from './operation.tsx';
 import { useSelection } from './selection.ts';
 import { chooseShown, findOperation } from './shown.ts';
-import { StartDialog, type Wish } from './start.tsx';
+import { StartDialog } from './start.tsx';
 import { KnownMembers } from './text.tsx';
 import { useMayChange } from './token.ts';
-import { Operated } from './waysOut.tsx';
+import { Operated, type Wish } from './waysOut.tsx';
 
 /** Polling interval during the deployment: no event announces the first state machine. */
 const emptyPollMs = 2000;

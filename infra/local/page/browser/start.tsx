@@ -12,13 +12,8 @@ import { Dialog } from './dialog.tsx';
 import { useLoaded } from './loaded.ts';
 import { type Input, mainOperations, type Surroundings } from './startFields.tsx';
 import { StartForm } from './startForm.tsx';
+import type { Wish } from './waysOut.tsx';
 import { capitalized } from './words.ts';
-
-/** With what the dialog opens. */
-export interface Wish {
-  readonly machine?: string;
-  readonly way?: WayOut;
-}
 
 interface Props {
   readonly wish: Wish;

@@ -6,9 +6,14 @@ import type { WayOut } from '#model/reports/wayOut.ts';
 import type { Located } from '../commands.ts';
 import { decideWayAction, type Origin } from '../wayAction.ts';
 import { Button, CopyButton } from './button.tsx';
-import type { Wish } from './start.tsx';
 import { Sentence } from './text.tsx';
 import { capitalized } from './words.ts';
+
+/** With what the dialog of a new operation opens. */
+export interface Wish {
+  readonly machine?: string;
+  readonly way?: WayOut;
+}
 
 /** The cluster of the page. `wish` opens the form, and is null if no operation can start. */
 export const Operated = createContext<Located & { readonly wish: ((wish: Wish) => void) | null }>({ wish: null });

@@ -28,7 +28,7 @@ ${tiles(summary, `for ${hops.length} ${hops.length === 1 ? 'hop' : 'hops'}`)}
 ${explanation === '' ? null : html`<p>${explanation}</p>`}
 ${availability(upgraded.clients.record, bands, options.everyMs, 'hops')}
 <section id="hops"><h2>Hops</h2>
-<p class="quiet">The goal for the longest gap is 250 ms, and 2 s for hops that start from 3.0 or older, where a leader that stops hands nothing over.</p>
+<p class="quiet">The goal for the longest gap is 250 ms, and 2 s for hops that start from 3.0 or older, where a leader that stops does not transfer its leadership.</p>
 ${hopTable(summary)}</section>
 <section id="plan"><h2>The plan</h2>${plan(upgraded.report.plan)}</section>
 <section id="method"><h2>How this was measured</h2>${method(rehearsal, summary)}</section>`,
@@ -71,7 +71,7 @@ export function tiles(
   const tile = (value: string, what: string) => html`<div class="tile"><b>${value}</b><span>${what}</span></div>`;
   return html`<div class="tiles">
 ${tile(lost === null ? 'unknown' : String(lost), `of ${acknowledged} acknowledged writes lost`)}
-${tile(String(whole.failed), `of ${whole.offered} writes failed, none tried again${cut ? `; ${cut} were in flight on a terminated connection` : ''}`)}
+${tile(String(whole.failed), `of ${whole.offered} writes failed, none retried${cut ? `; ${cut} were in flight on a terminated connection` : ''}`)}
 ${tile(ms(whole.longestGapMs), 'longest time without an acknowledged write')}
 ${tile(durationText(tookMs), took)}
 </div>`;

@@ -76,11 +76,17 @@ describe('a way out', () => {
     expect(decideWayAction(amend, {})).toBeNull();
   });
 
+  test('keeps the checks that its request has overridden', () => {
+    const action = decideWayAction(toAmend('go', { ignore: ['b'] }), {}, { ...origin, input: '{"ignore": ["a"]}' });
+    expect(action).toMatchObject({ input: { ignore: ['a', 'b'] } });
+  });
+
   test.each([
+    [toRun('go', ownProgram, 'runbook', 'no-space'), ['npx', 'etcd-appliance', 'runbook', 'no-space']],
     [buildUnlock('go'), ['npx', 'etcd-appliance', 'unlock', '--data', folder]],
     [
-      toRun('go', ownProgram, 'top', '--key', 'a b'),
-      ['npx', 'etcd-appliance', 'top', '--data', folder, '--key', 'a b'],
+      toRun('go', ownProgram, 'rotate', 'ca', '--watch', 'a b'),
+      ['npx', 'etcd-appliance', 'rotate', 'ca', '--watch', 'a b', '--data', folder],
     ],
     [toRun('go', 'etcdctl', 'alarm', 'list'), ['npx', 'etcd-appliance', 'etcdctl', '--data', folder, 'alarm', 'list']],
     [toRun('go', 'aws', 'ec2', 'start-instances'), ['aws', '--endpoint-url', 'local', 'ec2', 'start-instances']],

@@ -66,7 +66,7 @@ describe('the cluster of a data folder', () => {
   test('without a saved value for TLS was created without TLS', () => {
     writeFileSync(join(folder, 'cluster.json'), '{"members":3,"etcd":"3.5.36"}');
     expect(choose()).toEqual({ members: 3, etcd: '3.5.36', tls: false });
-    expect(() => choose('--tls')).toThrow('was created without TLS: omit the option and start MigrateToTls');
+    expect(() => choose('--tls')).toThrow(/was created without TLS.*omit the option.* migrate tls --data .* --to tls$/);
   });
 
   test.each([
