@@ -14,7 +14,7 @@ const usage = `Usage: etcd-agent run              the resident agent (systemd st
        etcd-agent command BASE64   sends one command to the agent and prints one line of JSON
        etcd-agent status           prints the state of this member
        etcd-agent pause --reason TEXT [--for 1h]
-                                   pauses this agent's own interventions, for a day at most
+                                   pauses this agent's automatic repairs, for a day at most
        etcd-agent resume           ends the pause of this instance
        etcd-agent install X.Y.Z    installs an etcd release, checked by its SHA-256
        etcd-agent --version

@@ -123,7 +123,7 @@ export async function open(request: HttpRequest): Promise<IncomingMessage> {
         ? `no answer within ${timeoutMs} ms`
         : error.message || String((error as NodeJS.ErrnoException).code);
       const Kind = shakesHands && !signal.aborted && shakesHands() ? HandshakeFailed : Error;
-      reject(new Kind(`${method} ${url}: ${why}`, { cause: error }));
+      reject(Object.assign(new Kind(`${method} ${url}: ${why}`, { cause: error }), { isLate: signal.aborted }));
     });
     outgoing.once('response', resolve);
     outgoing.end(body);

@@ -72,7 +72,7 @@ const waits = {
   },
   /** The leader waits half an hour for the followers. */
   defragmentation: { event: 'defragmentation postponed', remedy: 'the defragmentation', reportedAfterMs: 2_400_000 },
-  shedding: { event: 'clients not shed yet', remedy: 'the restart of the sick etcd', reportedAfterMs: 15_000 },
+  shedding: { event: 'clients not shed yet', remedy: 'the restart of the unhealthy etcd', reportedAfterMs: 15_000 },
 } as const;
 
 /**

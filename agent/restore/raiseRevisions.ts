@@ -50,7 +50,7 @@ export async function raiseRevisions(
   const database = getDatabasePath(dataDir);
   const revision = readLastRevision(database);
   if (least !== null && revision < least)
-    throw new Error(`the database ends at revision ${revision}, and the log at ${least}`);
+    throw new Error(`the database ends at revision ${revision}, and the WAL at ${least}`);
   const snapshot = `${dataDir}.snapshot`;
   await rename(database, snapshot);
   await rm(dataDir, { recursive: true });

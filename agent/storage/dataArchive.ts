@@ -150,7 +150,7 @@ function requireBeginning(coverage: LogCoverage, packed: readonly string[], late
     names.map(parseSnapshotName).filter(({ index }) => index >= unbrokenAfter);
   if (unbrokenAfter <= 0 || selectContinued(packed).some((snapshot) => coverage.hasCommitted(snapshot))) return;
   if (selectContinued([...packed, ...later]).length > 0)
-    throw new Error('the log continues a raft snapshot that was not complete when the backup began');
+    throw new Error('the WAL continues a raft snapshot that was not complete when the backup began');
   throw new LogDamage(`neither member/wal nor an intact raft snapshot has the entry ${unbrokenAfter}`);
 }
 
@@ -173,7 +173,7 @@ async function closeExcept(files: Map<string, FileHandle>, isKept: (name: string
 function requireSequence(names: readonly string[]): void {
   const numbers = names.map((name) => parseLogName(name)?.sequence);
   const after = names.find((_, at) => at > 0 && numbers[at] !== Number(numbers[at - 1]) + 1);
-  if (after !== undefined) throw new Error(`etcd has deleted the file before ${after} of its log during the backup`);
+  if (after !== undefined) throw new Error(`etcd has deleted the file before ${after} of its WAL during the backup`);
 }
 
 /** Yields nothing if the file does not exist. */

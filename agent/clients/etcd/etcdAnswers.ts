@@ -71,17 +71,28 @@ export function parseAlarms(errors: unknown): readonly RaisedAlarm[] {
   });
 }
 
+/** etcd has answered a request with an error. */
+class Rejected extends Error {
+  /** etcd's own message. */
+  readonly reason: string;
+
+  constructor(what: string, status: number, reason: string, hint = '') {
+    super(`${what}: ${status} ${reason}${hint}`);
+    this.reason = reason;
+  }
+}
+
 export function requireSuccess({ status, body }: HttpAnswer, what: string): Record<string, unknown> {
   let answer: Record<string, unknown>;
   try {
     answer = JSON.parse(body) as Record<string, unknown>;
   } catch {
-    throw new Error(`${what}: ${status} ${body.slice(0, 200).trim()}`);
+    throw new Rejected(what, status, body.slice(0, 200).trim());
   }
   if (status >= 200 && status < 300) return answer;
   const message = String(answer.message ?? answer.error ?? body.slice(0, 200));
-  const text = `${what}: ${status} ${message}`;
-  throw authRefusal.test(message) ? withCode(new Error(`${text}${authHint}`), 'authRejected') : new Error(text);
+  if (authRefusal.test(message)) throw withCode(new Rejected(what, status, message, authHint), 'authRejected');
+  throw new Rejected(what, status, message);
 }
 
 /** What etcd and gRPC answer during an election, a start or a stop, or under load (etcd: rpctypes/error.go). */
@@ -97,8 +108,7 @@ export function canPass({ status, body }: HttpAnswer): boolean {
 
 /** As `canPass`, for the error of a call. One without a response can always pass. */
 export function canErrorPass(error: Error): boolean {
-  const isRejection = /^\S+: \d{3} /.test(error.message);
-  return isRejection ? passingMessage.test(error.message) : findProgrammingError(error) === null;
+  return error instanceof Rejected ? passingMessage.test(error.reason) : findProgrammingError(error) === null;
 }
 
 const authHint = ` (auth is on: the agents need a cluster with TLS and an etcd user ${commonNames.client} with the role root: docs/security.md, "Users of etcd")`;

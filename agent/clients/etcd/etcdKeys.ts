@@ -24,7 +24,6 @@ const usualKeysAtOnce = 100;
 const mostPagesInRange = 10;
 /** In bytes. The same page needs several times as much memory as JSON. */
 const longestAnswer = 160 * 1024 ** 2;
-const tooLong = /the answer is longer than/;
 
 /**
  * Yields the keys in their order, as etcd returns them. Throws if etcd rejects the call.
@@ -79,7 +78,8 @@ export async function* pagesOf(
     const end = endOf(current);
     const request = { key: from.toString('base64'), range_end: end.toString('base64'), limit, revision };
     const found = await readPage(request).catch((error: Error) => {
-      if (limit === 1 || !tooLong.test(error.message)) throw error;
+      // grpc.ts throws a RangeError for an answer that is too long.
+      if (limit === 1 || !(error.cause instanceof RangeError)) throw error;
       return null;
     });
     limit = found === null ? Math.ceil(limit / 8) : Math.min(2 * limit, keysAtOnce);

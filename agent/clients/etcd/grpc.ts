@@ -59,7 +59,7 @@ export async function* grpcMessages(
     isSuspect = true;
     const why = signal.aborted ? `no answer within ${timeoutMs} ms` : (error as Error).message;
     const Kind = isReused && !signal.aborted && !(error instanceof RangeError) ? ConnectionLost : Error;
-    throw new Kind(`${url}${method}: ${why}`, { cause: error });
+    throw Object.assign(new Kind(`${url}${method}: ${why}`, { cause: error }), { isLate: signal.aborted });
   } finally {
     release(connection, isSuspect);
   }

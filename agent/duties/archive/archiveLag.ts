@@ -126,7 +126,8 @@ export function createArchiveLag(
     if (unknownSinceMs !== null && nowMs() - unknownSinceMs >= lateMs && whyStalled !== null)
       return [{ text: `it is not known which writes the archive lacks: ${whyStalled}`, heading: 'archive-late' }];
     if (known === null || (behindMs() ?? 0) < lateMs) return [];
-    const why = whyStalled ?? (getArchiverCoverage() === null ? 'its log has no backup yet' : 'its log is behind');
+    const why =
+      whyStalled ?? (getArchiverCoverage() === null ? 'its WAL has no backup yet' : 'the upload of the WAL is behind');
     const text = `the archive of the cluster lacks the writes since ${new Date(known.untilMs).toISOString()}: ${why}`;
     return [{ text, heading: 'archive-late' }];
   }

@@ -172,7 +172,7 @@ export function createBackups(parts: AgentBasics & { readonly observe: () => Pro
     const { key } = await uploadCopy(parts, 'damaged');
     const what = `the data of ${identity.instanceId} is copied to ${key}`;
     await record
-      .audit({ what, why: 'its log is damaged, and no other member has made a backup' })
+      .audit({ what, why: 'its WAL is damaged, and no other member has made a backup' })
       .catch(logIfProgrammingError);
   }
 

@@ -45,8 +45,11 @@ export function createDamageWatch(basics: AgentBasics): (memberId: string | null
 
   return async (memberId) => {
     const reason = await readDamage(memberId);
-    const text = `the log of ${identity.instanceId} is damaged: ${reason}. It makes no backups, and its etcd may not start again: replace the instance`;
-    reports.set('damaged log', reason === null ? [] : [{ text, heading: 'log-damaged' }]);
+    const text = `the WAL of ${identity.instanceId} is damaged: ${reason}. It makes no backups, and its etcd may not start again: replace the instance`;
+    reports.set(
+      'damaged log',
+      reason === null ? [] : [{ text, heading: 'log-damaged', member: identity.instanceId, cause: reason }],
+    );
     return reason !== null;
   };
 }

@@ -55,7 +55,7 @@ export function createDormancy(parts: Parts, flush: () => Promise<void>): Dorman
       return log('stored data is superseded', { data, by: before?.data }, 'warn');
     const lastStartAt = data.unchecked && before?.resumedAt;
     if (!(await record.replaceDormant(before, { data: { ...data, ...(lastStartAt && { lastStartAt }) } })))
-      throw new Error('the record was changed concurrently');
+      throw new Error('the DynamoDB table was changed concurrently');
     log('cluster is dormant', { data });
     await record.audit({
       what: `the data of ${data.member} is stored in ${data.key}`,
@@ -136,12 +136,12 @@ function isSoleVoter(dataDir: string): boolean {
  */
 async function recordComparison({ record, log }: Parts, before: DormantRecord, own: StoredData): Promise<void> {
   const stored = before.data;
-  if (own.end === undefined) throw new Error(`the log in ${own.key} cannot be read, so it may have later writes`);
+  if (own.end === undefined) throw new Error(`the WAL in ${own.key} cannot be read, so it may have later writes`);
   const best = stored.end === undefined || reachesFurther(own.end, stored.end) ? own : stored;
   // Its data differs from the majority's. It stays unchecked, so that only RecoverCluster drops its further writes.
   if (best === own && own.warnings !== undefined) {
     log('stored data not replaced', { own, stored }, 'warn');
-    const why = 'its log reaches further than the stored one, but its data differs from that of the other members';
+    const why = 'its WAL reaches further than the final backup, but its data differs from that of the other members';
     return record.audit({ what: `a copy of the data of ${own.member} is in ${own.key}`, why });
   }
   const { unchecked = [], lastStartAt } = stored;
@@ -150,7 +150,7 @@ async function recordComparison({ record, log }: Parts, before: DormantRecord, o
     unchecked: unchecked.filter((name) => name !== own.member),
     ...(lastStartAt && { lastStartAt }),
   };
-  if (!(await record.replaceDormant(before, { data }))) throw new Error('the record was changed concurrently');
+  if (!(await record.replaceDormant(before, { data }))) throw new Error('the DynamoDB table was changed concurrently');
   log('stored data compared', { data });
   const why = `${own.member} has compared its log`;
   await record.audit({ what: `the data of ${data.member} is stored in ${data.key}`, why, after: data });

@@ -148,7 +148,7 @@ export async function createLockingUpload(
 async function awaitAppliedIndex(index: number, address: string, clock: Clock): Promise<void> {
   await poll({ everyMs: pollMs, withinMs: reachesWithinMs, clock, isInclusive: true }, async () => {
     const { client } = await connectToRunningEtcd(address, callTimeoutMs);
-    return (await client.appliedIndex()) >= index ? null : `this member has not received entry ${index} of the log yet`;
+    return (await client.appliedIndex()) >= index ? null : `this member has not received entry ${index} of the WAL yet`;
   });
 }
 
@@ -256,7 +256,9 @@ async function takeBriefSnapshot(
       if (database !== null && isSnapshotUrgent(bytes, database)) break;
     }
     if ((freeBytes(layout.dataVolume) ?? 0) < bytes + spaceToRun(bytes))
-      throw new Error('the database nears its quota during the backup, and the data volume has no space for a copy');
+      throw new Error(
+        'the database nears its quota during the backup, and the data volume has no space for a temporary snapshot',
+      );
     log('snapshot copied to the disk', { why: 'the database nears its quota' });
   }
 

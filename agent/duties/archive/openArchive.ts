@@ -69,7 +69,7 @@ export function createArchiveOpening(
     if (nowMs() >= endMs) return;
     const until = new Date(endMs).toISOString();
     throw new Error(
-      `the log of ${identity.instanceId} repeatedly lacks new entries. The next backup waits until ${until}`,
+      `the WAL of ${identity.instanceId} repeatedly lacks new entries. The next backup waits until ${until}`,
     );
   }
 

@@ -106,7 +106,10 @@ export async function restoreData(
   };
   await restore(null, { ...describeMember(), ...ending }).catch((error: Error) => {
     // A lock that comes back can have two owners. The data itself is sound.
-    if (revokes) throw new Error(`its leases were not revoked ("leases": "keep" omits that): ${describeError(error)}`);
+    if (revokes)
+      throw new Error(
+        `its leases were not revoked (a recovery that keeps the leases skips this step): ${describeError(error)}`,
+      );
     const problem =
       'the raft index is not higher than before the recovery, so restart the clients that log in with a password';
     return restoreAgain(problem, error);

@@ -61,7 +61,7 @@ export function createResumption(context: AgentContext): Resumption {
 
   async function homeWantsMembers(): Promise<boolean> {
     const settings = await record.read('settings');
-    if (settings === null) throw new Error('the cluster record has no settings');
+    if (settings === null) throw new Error('the DynamoDB table has no settings');
     return getWantedCapacity(await readGroupIfExists(context.instancesIn(identity.homeRegion), settings.groupName)) > 0;
   }
 

@@ -1,6 +1,8 @@
 /** Fences a member whose data would form another cluster. model/rules/anotherCluster.ts has the rule. */
+
 import type { LogOnDisk } from '#model/data/progress.ts';
 import { clockErrorMs } from '#model/record/presence.ts';
+import { toStart } from '#model/reports/wayOut.ts';
 import {
   formsAnotherCluster,
   isSameData,
@@ -104,8 +106,9 @@ export function createDataFence(parts: Parts, readRegions: ReadRegions): DataFen
     if (!wasHeld) held.set({ clusterId, memberId, hasServed: !isNew });
     heldSinceMs ??= clock.awsMs();
     const list = voters.length === 1 ? 'no other voter' : `only ${voters.length} voters`;
-    const text = `etcd does not run on ${identity.instanceId}: its data lists ${list}, and would form another cluster, as after a restore by hand. The data is kept, and can have writes that no other member has, so terminate no instance. To restore a snapshot file, run: etcd-appliance recover --snapshot FILE`;
-    reports.set('another cluster', [{ text, heading: 'data-of-another-cluster' }]);
+    const text = `etcd does not run on ${identity.instanceId}: its data lists ${list}, and would form another cluster, as after a restore by hand. The data is kept, and can have writes that no other member has, so terminate no instance`;
+    const ways = [toStart('restore a snapshot file', 'RecoverCluster', {}, { snapshot: 'FILE' })];
+    reports.set('another cluster', [{ text, heading: 'data-of-another-cluster', member: identity.instanceId, ways }]);
     return true;
   }
 

@@ -74,9 +74,9 @@ export function createReplacementFence({ identity, layout, aws, record, reports,
   function report(): string | null {
     const clone = replacedBy.value;
     const why =
-      clone && `the cluster ${cluster} in ${clone.home} has taken over the DNS names, as requested at ${clone.since}`;
+      clone && `the cluster ${cluster} in ${clone.home} has taken over the DNS records, as requested at ${clone.since}`;
     const text = `${why}. So etcd stays stopped on ${instanceId}, and the data is kept. Do not recover this cluster: save the writes that the clone lacks, and then delete this one`;
-    reports.set('replaced cluster', why === null ? [] : [{ text, heading: 'cluster-replaced' }]);
+    reports.set('replaced cluster', why === null ? [] : [{ text, heading: 'cluster-replaced', member: instanceId }]);
     return why;
   }
 

@@ -6,6 +6,7 @@
 import { describeMissingEntries, type LogOnDisk } from '#model/data/progress.ts';
 import { isAt } from '#model/dns/addresses.ts';
 import { classifyExit } from '#model/process/exits.ts';
+import type { Problem } from '#model/reports/problems.ts';
 import { isWiped } from '#model/rules/bootstrap.ts';
 import { whyChangeIsUnsafe } from '#model/rules/memberSafety.ts';
 import { failuresThatProve } from '#model/rules/replacement.ts';
@@ -148,8 +149,7 @@ export function createStartGuard(parts: GuardParts, host: HostChecks): StartGuar
         // An exit that the volume caused can look like damaged data.
         const decision = await decide(command, lackedVolume ? { meant: false, lastOutput: '', failures: 0 } : cause);
         lackedVolume = false;
-        const text = 'hold' in decision ? describeHold(identity.instanceId, decision.hold) : null;
-        reports.set('disk', text === null ? [] : [{ text, heading: 'disk-outdated' }]);
+        reports.set('disk', 'hold' in decision ? [describeHold(identity.instanceId, decision.hold)] : []);
         return decision;
       } catch (error) {
         if (!(error instanceof VolumeFault)) throw error;
@@ -163,6 +163,7 @@ export function createStartGuard(parts: GuardParts, host: HostChecks): StartGuar
   };
 }
 
-function describeHold(instanceId: string, why: string): string {
-  return `${instanceId} does not start etcd: ${why}. Do not terminate any other member: it may hold the only copy of acknowledged writes. Start the members that are down: this member then gets its data from them`;
+function describeHold(instanceId: string, why: string): Problem {
+  const text = `${instanceId} does not start etcd: ${why}. Do not terminate any other member: it may be the only one with some acknowledged writes. Start the members that are down: this member then gets its data from them`;
+  return { text, heading: 'disk-outdated', member: instanceId, cause: why };
 }

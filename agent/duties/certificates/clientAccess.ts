@@ -107,7 +107,7 @@ export function createClientAccess({ layout, volume, record, clock, log }: Agent
       }
       const hasList = isWholeList(readStored());
       if (!hasList && recall(before)?.length !== 0)
-        return { hold: 'the revoked client certificates could not be read from the cluster record, or written' };
+        return { hold: 'the revoked client certificates could not be read from the DynamoDB table, or written' };
       const flags = hasList && takesRevocationList(version) ? [`--client-crl-file=${path}`] : [];
       return { flags, takenBack: known ?? before };
     },

@@ -136,7 +136,7 @@ export function createTransport(
       };
       if (!fits()) await certificates.renew();
       present();
-      if (!fits()) throw new Error('the certificate signer returned certificates of another authority than requested');
+      if (!fits()) throw new Error('the certificate signer returned certificates of another CA than requested');
     },
     state() {
       const endsAtMs = disk.member()?.tls === undefined ? null : certificates.endsAtMs();

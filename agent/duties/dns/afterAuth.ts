@@ -5,7 +5,7 @@ import type { AgentBasics } from '../runtime/basics.ts';
 import type { Dns } from '../runtime/services/dns.ts';
 import { nothingWritten } from './dns.ts';
 
-const awaitingAuth = 'the names of this new cluster are published once auth is on';
+const awaitingAuth = 'the DNS records of this new cluster are published once auth is on';
 
 export function withWaitForAuth(dns: Dns, { record }: Pick<AgentBasics, 'record'>): Dns {
   /** Published names are kept up to date, whatever becomes of auth. The record is not read again. */
@@ -23,7 +23,7 @@ export function withWaitForAuth(dns: Dns, { record }: Pick<AgentBasics, 'record'
       isPublished ||= !(await awaitsAuth());
       return isPublished ? null : awaitingAuth;
     } catch (error) {
-      return `the record does not tell whether the names wait for auth: ${describeError(error)}`;
+      return `the DynamoDB table does not tell whether the DNS records wait for auth: ${describeError(error)}`;
     }
   }
 

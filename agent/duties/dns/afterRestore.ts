@@ -11,6 +11,6 @@ export async function readTakeoverObstacle(address: string): Promise<string | nu
     const isCorrupt = (await client.alarms()).some(({ alarm }) => alarm === 'CORRUPT');
     return isCorrupt ? 'this cluster does not take over the names while etcd has the alarm CORRUPT' : null;
   } catch (error) {
-    return `this cluster takes over the names once the alarms of etcd can be read: ${describeError(error)}`;
+    return `this cluster takes over the DNS records once the alarms of etcd can be read: ${describeError(error)}`;
   }
 }

@@ -115,7 +115,7 @@ async function drainNames(
 
   async function writeOldNames(facts: ReconcileFacts): Promise<WrittenSets> {
     if (facts.members.some(({ healthy, learner }) => healthy && !learner)) return dns.reconcileOldNames(facts);
-    obstacles.set(oldNames?.domain ?? '', `no other member can serve the names below ${oldNames?.domain}`);
+    obstacles.set(oldNames?.domain ?? '', `no other member can serve the DNS records below ${oldNames?.domain}`);
     return nothingWritten;
   }
 

@@ -41,7 +41,7 @@ export function withOldNames(dns: Dns, { identity, aws, record, log, reports, cl
       what: changes.map(({ action, recordSet }) => `${action} ${formatSetTitle(recordSet)}`),
     });
     const foreign = hasReached(adoption, 'removing') ? listForeignValues(actual, domain) : [];
-    const text = `something else had changed the names below ${domain} to ${foreign.join(', ')}, and the agent has corrected them: check that no old instance runs etcd`;
+    const text = `something else had changed the DNS records below ${domain} to ${foreign.join(', ')}, and the agent has corrected them: check that no old instance runs etcd`;
     if (foreign.length > 0) overwritten = { text, atMs: clock.monotonicMs() };
     const [before, after] = [actual, desired].map((sets) =>
       Object.fromEntries(sets.map((s) => [formatSetTitle(s), s.values])),
@@ -60,7 +60,7 @@ export function withOldNames(dns: Dns, { identity, aws, record, log, reports, cl
         : null;
     } catch (error) {
       checked = null;
-      const text = `the names below ${facts.oldNames?.domain} are not up to date: ${describeError(error)}`;
+      const text = `the DNS records below ${facts.oldNames?.domain} are not up to date: ${describeError(error)}`;
       return { text, code: 'namesNotUpdated' };
     }
   }

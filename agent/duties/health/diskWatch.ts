@@ -6,7 +6,6 @@
 
 import { listClientAddresses } from '#model/dns/addresses.ts';
 import {
-  isTimeout,
   type Latencies,
   type LatencyP99,
   listFasterVoters,
@@ -147,7 +146,7 @@ export function createDiskWatch(
       const { fsyncMs } = own;
       noteFsync(fsyncMs);
       // Requests of a follower also wait for the leader and for a quorum, so only a leader's timeout counts.
-      const timesOut = member?.isLeader === true && !status.readAndWrite.ok && isTimeout(status.readAndWrite.error);
+      const timesOut = member?.isLeader === true && !status.readAndWrite.ok && status.readAndWrite.isTimeout === true;
       // Without an fsync, there is no new information.
       if (!timesOut && fsyncMs === null) return last;
       if (!timesOut && (fsyncMs ?? 0) <= slowFsyncMs) {

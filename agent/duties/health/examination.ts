@@ -3,7 +3,7 @@ import { addThreadSample, noThreads } from '#model/process/threads.ts';
 import { isTimeout } from '#model/reports/latency.ts';
 import { type Findings, type HeldConnections, hungAfterMs } from '#model/rules/diagnosis.ts';
 import { createEtcdClient, type EtcdClientOptions } from '../../clients/etcd/etcdClient.ts';
-import { describeError } from '../../host/errors.ts';
+import { logIfProgrammingError } from '../../host/errors.ts';
 import {
   lacksDescriptors,
   readDatabaseWriteMs,
@@ -72,7 +72,8 @@ export function startExamination(
       applied = { index, risenAtMs: hasRisen ? nowMs() : (applied?.risenAtMs ?? never) };
       isStuck = !hasRisen && committed > index;
     } catch (error) {
-      isStuck = isTimeout(describeError(error));
+      logIfProgrammingError(error);
+      isStuck = isTimeout(error as Error);
     }
     stuckSinceMs = isStuck ? (stuckSinceMs ?? askedAtMs) : null;
   }

@@ -1,8 +1,7 @@
 /** Collects the evidence for the diagnosis of this member (model/rules/diagnosis.ts). */
 
 import { classifyExit } from '#model/process/exits.ts';
-import type { Heading } from '#model/reports/headings.ts';
-import { isTimeout } from '#model/reports/latency.ts';
+import type { Heading } from '#model/reports/codes.ts';
 import type { Problem } from '#model/reports/problems.ts';
 import { type Condition, type Diagnosis, diagnose, type Evidence } from '#model/rules/diagnosis.ts';
 import type { SheddingFacts } from '#model/rules/shedding.ts';
@@ -70,7 +69,7 @@ export function createMemberHealth(context: AgentContext, sources: HealthSources
     const { roundTripMs, slowForMs } = sources.network.state();
     return {
       serves: status?.readAndWrite.ok === true,
-      timesOut: status?.readAndWrite.ok === false && isTimeout(status.readAndWrite.error),
+      timesOut: status?.readAndWrite.ok === false && status.readAndWrite.isTimeout === true,
       isLearner: status?.learner === true,
       hasAnswered: hasAnswered(),
       answersOpenConnection: sources.ownSample() !== null,
@@ -100,7 +99,7 @@ export function createMemberHealth(context: AgentContext, sources: HealthSources
     }
     if (examination?.findings(pid) == null) examination = startExamination(context, pid, leftovers);
     // More patience changes nothing about a rejection.
-    const mayAnswer = hasAnswered() && isTimeout(lastCheck.status.readAndWrite.error);
+    const mayAnswer = hasAnswered() && lastCheck.status.readAndWrite.isTimeout === true;
     examination.sample(mayAnswer ? { version, clusterVersion: lastCheck.status.clusterVersion } : null);
   }
 
@@ -146,7 +145,9 @@ export function createMemberHealth(context: AgentContext, sources: HealthSources
 
 function describeShedding(instanceId: string, { at }: Shedding): Problem {
   return {
-    text: `${instanceId} is cut off: the other members commit without it. Its agent restarted etcd at ${at} to move the clients to them, and etcd answers no request until it has a leader. Check the network between the members`,
+    text: `${instanceId} is partitioned: the other members commit without it. Its agent restarted etcd at ${at} to move the clients to them, and etcd answers no request until it has a leader. Check the network between the members`,
     heading: 'member-cut-off',
+    member: instanceId,
+    since: at,
   };
 }

@@ -36,7 +36,9 @@ export function createVolumeWatch(context: AgentContext): (isLeaving: boolean) =
     const text = `${instanceId} has no usable data: ${fault.message}. ${next}`;
     if (text !== reported) log('data volume failed', { fault: fault.message, next }, 'error');
     reported = text;
-    reports.set('volume', [{ text, heading: volumeFaultHeading }]);
+    reports.set('volume', [
+      { text, heading: volumeFaultHeading, member: instanceId, cause: `${fault.message}. ${next}` },
+    ]);
   }
 
   /** Requests the replacement of the instance once the fault has lasted. Returns a sentence on what happens next. */
@@ -143,5 +145,5 @@ async function readReasonToWait(context: AgentContext, need?: 'fresh'): Promise<
 export function watchRootVolume({ identity, layout, reports }: AgentContext): void {
   const isFull = (freeBytes(layout.state) ?? leastOnRoot) < leastOnRoot;
   const text = `the root volume of ${identity.instanceId} has less than ${formatMebibytes(leastOnRoot)} free, so operations can fail there: delete files, or terminate the instance`;
-  reports.set('root volume', isFull ? [{ text, heading: 'root-volume-full' }] : []);
+  reports.set('root volume', isFull ? [{ text, heading: 'root-volume-full', member: identity.instanceId }] : []);
 }

@@ -69,6 +69,8 @@ export function createAwsReach(
       lasting.map(([service]) => ({
         text: `the agent of ${identity.instanceId} does not reach ${serviceTitles[service]}`,
         heading: 'agent-cut-off',
+        member: identity.instanceId,
+        cause: service,
       })),
     );
   }

@@ -58,8 +58,8 @@ export function createLeadership(context: AgentContext): Leadership {
 
   /** @param reason null: no move is due */
   function reportWait(reason: string | null): void {
-    const refusal = refused > 0 ? '; etcd has not completed the last move' : '';
-    reports.setWait('the move of the leadership', reason && reason + refusal, waitReportedAfterMs);
+    const refusal = refused > 0 ? '; etcd has not completed the last leadership transfer' : '';
+    reports.setWait('the leadership transfer', reason && reason + refusal, waitReportedAfterMs);
   }
 
   /**
@@ -92,7 +92,7 @@ export function createLeadership(context: AgentContext): Leadership {
 
   async function countUnconfirmed({ move, reason }: MoveDecision): Promise<void> {
     if (getInterventionRule(move).brake?.countsAttempts)
-      await interventions.countMove(move, `etcd has not confirmed this move: ${reason}`);
+      await interventions.countMove(move, `etcd has not confirmed this transfer: ${reason}`);
   }
 
   async function moveAway(decision: MoveDecision, version: string): Promise<void> {

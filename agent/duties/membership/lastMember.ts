@@ -83,11 +83,11 @@ async function storeLastMember(
     if (outcome === 'behind') return await leaveCopy(context, `the archive has newer writes than ${instanceId}`);
     if (outcome === 'differs') return await leaveCopy(context, `${instanceId} has other data than the majority had`);
     reports.set('dormancy', []);
-    return { action: 'go', reason: 'the data of the cluster is stored for its next start' };
+    return { action: 'go', reason: 'the final backup of the cluster is uploaded for its next start' };
   } catch (error) {
     const why = describeError(error);
-    const text = `${identity.instanceId} holds the last copy of the data, which is not stored in the bucket: ${why}`;
-    reports.set('dormancy', [{ text, heading: 'last-copy-not-stored' }]);
+    const text = `${identity.instanceId} is the last member with the data, and has not uploaded the final backup: ${why}`;
+    reports.set('dormancy', [{ text, heading: 'last-copy-not-stored', member: identity.instanceId }]);
     await clock.sleep(storeAgainMs);
     return { action: 'wait', reason: text };
   }
@@ -96,7 +96,7 @@ async function storeLastMember(
 /** The operator decides how the cluster continues. */
 async function leaveCopy({ identity, record, storeCopy }: AgentContext, cause: string): Promise<StepOutcome> {
   const key = await storeCopy();
-  const reason = `${cause}. Its data is in ${key}. Start RecoverCluster`;
+  const reason = `${cause}. Its data is in ${key}. Only a recovery starts the cluster again`;
   await record
     .audit({ event: 'membership', what: `${identity.instanceId} was the last member, and left`, why: reason })
     .catch(logIfProgrammingError);

@@ -35,7 +35,7 @@ export function createPeerUrlWatch(context: AgentContext): () => Promise<void> {
     wrongRounds = result === 'fits' ? 0 : wrongRounds + 1;
     if (result === 'fits' || wrongRounds < reportedFromRound) return reports.set('peer URL', []);
     const text = `the member list has ${result.listed.join(', ')} for ${identity.instanceId}, which listens on ${getPeerUrl(spec)}. It is not corrected yet: ${result.reason}`;
-    reports.set('peer URL', [{ text, heading: 'wrong-peer-url' }]);
+    reports.set('peer URL', [{ text, heading: 'wrong-peer-url', member: identity.instanceId, cause: result.reason }]);
   };
 }
 

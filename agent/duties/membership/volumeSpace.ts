@@ -34,7 +34,7 @@ export function createVolumeSpace(
     }
     const blocked = blocksDefragmentation ? ', and cannot be defragmented' : '';
     const text = `the data volume of ${identity.instanceId} is nearly full: etcd needs ${formatMebibytes(needed)} free there${blocked}; enlarge the volume${describeKeptCopy(copies)}`;
-    reports.set('room', [{ text, heading: 'data-volume-full' }]);
+    reports.set('room', [{ text, heading: 'data-volume-full', member: identity.instanceId }]);
   }
 
   async function checkVoter(): Promise<void> {

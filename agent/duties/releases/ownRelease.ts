@@ -19,6 +19,8 @@ export async function keepReleaseInstalled({
     reports.set('own release', []);
   } catch (error) {
     const text = `the files of etcd ${version} are missing on ${identity.instanceId}, so its member cannot restart: ${describeError(error)}`;
-    reports.set('own release', [{ text, heading: 'release-unavailable' }]);
+    reports.set('own release', [
+      { text, heading: 'release-unavailable', member: identity.instanceId, cause: describeError(error) },
+    ]);
   }
 }

@@ -113,8 +113,8 @@ export function createReleaseTaking(
     end(0);
   }
 
-  function report(text: string | null): void {
-    reports.set('agentRelease', text === null ? [] : [{ text, heading: 'agent-release-failed' }]);
+  function report(text: string | null, member?: string): void {
+    reports.set('agentRelease', text === null ? [] : [{ text, heading: 'agent-release-failed', member }]);
   }
 
   /** Accepts a release on trial once it has worked for long enough. Returns whether this release is accepted. */
@@ -156,6 +156,7 @@ export function createReleaseTaking(
     const part = await fetchRelease(wanted).catch((error: Error) => {
       report(
         `${nameRelease(wanted)} cannot be fetched by ${instanceId}, which keeps the previous release: ${describeError(error)}`,
+        instanceId,
       );
       throw error;
     });

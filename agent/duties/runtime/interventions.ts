@@ -99,7 +99,7 @@ export function createInterventions(
     const done = timesMs?.map((atMs) => ({ intervention, atMs })) ?? (await readDone(intervention));
     const untilMs = findBrakeEndMs(intervention, done, clock.awsMs());
     if (untilMs === null) return null;
-    const reason = `the last one was too recent: its brake holds until ${new Date(untilMs).toISOString()}`;
+    const reason = `the last one was too recent: its back-off lasts until ${new Date(untilMs).toISOString()}`;
     return { reason, untilMs, isPaused: false };
   }
 

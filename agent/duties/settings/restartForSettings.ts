@@ -16,7 +16,7 @@ import { decideRestartStep, restartAndUndrain, waitBecause } from '../stopping/r
 import type { RestartStep } from '../stopping/restartMember.ts';
 
 const burstPollMs = 1_000;
-const accessTakenBack = 'access was taken back, and only a restart ends the connections that have it';
+const accessTakenBack = 'access was revoked, and only a restart ends the connections that have it';
 const certificatesRenewed = 'its certificates were renewed, and it reads the change only when it starts';
 const noLongerNeeded = 'the restart is no longer needed';
 

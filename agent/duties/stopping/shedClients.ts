@@ -92,7 +92,7 @@ export function createShedding(
     if (others === null) return null;
     // Killed during a write, the member would seem to have lost entries.
     const end = readLogState(layout.dataDir, false);
-    if (end === null || describeMissingEntries(end, notes.progress()) !== null) return 'the log is not written yet';
+    if (end === null || describeMissingEntries(end, notes.progress()) !== null) return 'the WAL is not written yet';
     const obstacle = await clearStop('cutOff', { ownId: null, members: null }, { condition: 'cutOff' });
     if (obstacle !== null) return obstacle;
     cutOff.noteShed(others);

@@ -39,7 +39,7 @@ export function createAuthWriter(
 
   async function confirm(): Promise<void> {
     for (let tries = 0; clock.monotonicMs() - confirmedAtMs > confirmEveryMs; tries++) {
-      if (tries === 3) throw new Error('the cluster record answers too slowly to change the users');
+      if (tries === 3) throw new Error('the DynamoDB table answers too slowly to change the users');
       const startMs = clock.monotonicMs();
       const [currentSettings, auth] = await Promise.all([record.read('settings'), record.readAuth()]);
       const isSame =

@@ -50,7 +50,7 @@ export function listGapProblems(archive: GapFields | null, nowMs: number): reado
   const count = countRecentGaps(archive, nowMs);
   if (count < repeatedGaps.count) return [];
   const amount = `${count === mostRecorded ? 'at least ' : ''}${count} times in ${repeatedGaps.withinMs / 60_000} minutes`;
-  const text = `the archive has begun again ${amount}, because the leader's log lacked entries. Each time leaves a gap that cannot be restored`;
+  const text = `the archive has restarted ${amount}, because the leader's WAL lacked entries. Each time leaves a gap that cannot be restored`;
   return [{ text, heading: 'archive-has-gaps' }];
 }
 

@@ -1,6 +1,8 @@
 /** Decides when a backup is due, and which member makes it: every day, and before a deleted cluster stops. Pure. */
+
 import type { ArchiveRecord } from '../formats/archive.ts';
 import type { Problem } from '../reports/problems.ts';
+import { toStart } from '../reports/wayOut.ts';
 
 /** Item `backup` of the cluster record. */
 export interface BackupRecord {
@@ -279,8 +281,9 @@ function findFailedCopy(copy: CopyCheck | undefined): readonly Problem[] {
 function findFailedRestore(test: RestoreTestItem | null | undefined): readonly Problem[] {
   if (test?.failure === undefined) return [];
   const { at, cause } = test.failure;
-  const text = `the restore test of ${at} failed: ${cause}. That has made a new backup due: start TestRestore again to test it`;
-  return [{ text, heading: 'restore-test-failed' }];
+  const text = `the restore test of ${at} failed: ${cause}`;
+  const ways = [toStart('make a new backup and test it', 'TestRestore', { backup: true })];
+  return [{ text, heading: 'restore-test-failed', since: at, ways }];
 }
 
 function findMissingTest(nowMs: number, sinceMs: number | null): readonly Problem[] {

@@ -223,8 +223,8 @@ export function decideReplacement(facts: ReplacementFacts): ReplacementDecision 
   if (times < confirmations) return wait(`${times} of ${confirmations} comparisons have found the difference`);
   const unsafe = whyChangeIsUnsafe(distrustDifferingData(members), { kind: 'remove', id: memberId });
   if (unsafe !== null) return wait(`without it, the healthy members are not a quorum: ${unsafe}`);
-  if (leaderId === memberId) return wait('it leads, and hands over first');
-  return sinceChangeMs < settleMs ? wait('the last membership change has to settle') : { action: 'remove' };
+  if (leaderId === memberId) return wait('it leads, and transfers the leadership first');
+  return sinceChangeMs < settleMs ? wait('the last membership change was only seconds ago') : { action: 'remove' };
 }
 
 function wait(reason: string): ReplacementDecision {

@@ -34,7 +34,7 @@ export function describeMissingEntries(log: LogOnDisk, noted: RaftProgress | nul
   // etcd writes the hard state after the entries, so it can be lost alone. Then the member has forgotten its vote.
   const term = Math.min(log.term, log.lastTerm);
   if (log.lastIndex >= noted.commit && term >= noted.term) return null;
-  return `its log ends with entry ${log.lastIndex} in term ${term}, but the member had committed entry ${noted.commit} in term ${noted.term}`;
+  return `its WAL ends with entry ${log.lastIndex} in term ${term}, but the member had committed entry ${noted.commit} in term ${noted.term}`;
 }
 
 /**

@@ -116,13 +116,13 @@ export function spaceRefusal(space: Space | null): string | null {
   if (space === null || space.neededBytes <= space.freeBytes) return null;
   // The reserve grows with the quota.
   const lackingMiB = Math.ceil((usualFactor * space.neededBytes - space.freeBytes) / (1 - reservedShare) / mebibyte);
-  return `${spaceText(space)}. ${remedyOf(space, ` by ${lackingMiB} MiB or more`)}, or restore fewer keys. With "ignore": ["space"], as many keys as fit are written`;
+  return `${spaceText(space)}. ${remedyOf(space, ` by ${lackingMiB} MiB or more`)}, or restore fewer keys`;
 }
 
 /** Returns why no key may be written without knowing the quota; null if it is known. */
 export function unknownQuotaRefusal(capacities: readonly Capacity[]): string | null {
   if (capacities.some(({ limit }) => limit === 'quota')) return null;
-  return 'no member has reported the size of its database, so the keys may not fit into the quota. Try again. With "ignore": ["space"], they are written anyway';
+  return 'no member has reported the size of its database, so the keys may not fit into the quota. Try again';
 }
 
 /** Returns what is only estimated. */

@@ -85,7 +85,7 @@ export function decideDnsChanges(facts: DnsFacts, zone: readonly RecordSet[]): D
 /** A clone whose restore has failed has no such member, and leaves the names to its source. */
 function whyTakeoverWaits({ members }: DnsFacts): string | null {
   const serves = selectMembersWithRecords(members).some(({ healthy, learner }) => healthy && !learner);
-  return serves ? null : 'this cluster takes over the names once a member serves';
+  return serves ? null : 'this cluster takes over the DNS records once a member serves';
 }
 
 /** Keeps the changes of a name and of its marker together, so that neither exists without the other. */

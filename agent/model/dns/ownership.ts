@@ -45,7 +45,7 @@ export function decideOwnership(claimant: Claimant, zone: readonly RecordSet[], 
   if (since !== undefined && since > (last?.since ?? ''))
     return { verdict: 'takeover', marker: formatTakeover(cluster, { home, since }) };
   if (last === undefined) return { verdict: 'ours', marker: ownerText(cluster) };
-  const reason = `the cluster ${cluster} in ${last.home} has taken over the names at ${domain}, as requested at ${last.since}`;
+  const reason = `the cluster ${cluster} in ${last.home} has taken over the DNS records at ${domain}, as requested at ${last.since}`;
   return { verdict: 'foreign', reason, takenBy: last };
 }
 

@@ -149,7 +149,7 @@ export interface ResumeDecision {
  */
 export function decideResume({ record, instanceId, claimantIsGone, leftToHome }: ResumeFacts): ResumeDecision {
   const { claim, data } = record;
-  const stored = `the data that ${data.member} stored at ${data.storedAt}`;
+  const stored = `the data that ${data.member} saved at ${data.storedAt}`;
   if (claim?.instanceId === instanceId) return { action: 'start', reason: `the cluster starts from ${stored}` };
   if (claim !== undefined && !claimantIsGone)
     return {
@@ -160,7 +160,7 @@ export function decideResume({ record, instanceId, claimantIsGone, leftToHome }:
   if (unchecked.length > 0)
     return {
       action: 'wait',
-      reason: `${unchecked.join(', ')} may have later writes than ${stored}: start those instances, or RecoverCluster if they are terminated`,
+      reason: `${unchecked.join(', ')} may have later writes than ${stored}: start those instances. If they are terminated, only a recovery starts the cluster`,
     };
   if (leftToHome) return { action: 'wait', reason: `an instance of the home region starts the cluster from ${stored}` };
   const before = claim === undefined ? '' : `; ${claim.instanceId}, which had claimed it, is terminated`;

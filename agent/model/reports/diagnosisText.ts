@@ -6,7 +6,7 @@ export const conditionText: Readonly<Record<Condition, string>> = {
   serving: 'serving',
   slow: 'slow',
   catchingUp: 'catching up',
-  cutOff: 'cut off',
+  cutOff: 'partitioned',
   hung: 'hung',
   damaged: 'damaged',
   unknown: 'in an unknown state',
@@ -36,7 +36,7 @@ function describeConnections(held: HeldConnections | undefined): string {
 
 function describeEvidence({ condition, cause, measuredMs, isLoaded, connections }: Diagnosis): string | null {
   if (isLoaded)
-    return 'its clients load it, so that etcd works all the time and answers late. A restart would only move that load';
+    return 'its clients overload it, so etcd is always busy and answers late. A restart would only move that load';
   switch (cause) {
     case 'disk':
       return measuredMs === undefined

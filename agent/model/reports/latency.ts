@@ -94,9 +94,9 @@ export function listFasterVoters({ own, timesOut, others }: DiskFacts): readonly
   return [...others].filter(([, ms]) => isFast(ms)).map(([id]) => id);
 }
 
-/** Returns whether an error message means a timeout, and not a rejection. */
-export function isTimeout(words: string): boolean {
-  return /no answer within|timed out|deadline exceeded/.test(words);
+/** Returns whether a call to etcd has timed out, and was not rejected. `isLate`: the agent's own deadline has passed. */
+export function isTimeout({ isLate, message }: Error & { readonly isLate?: boolean }): boolean {
+  return isLate === true || /timed out|deadline exceeded/.test(message);
 }
 
 export interface SlowDisk {
@@ -116,8 +116,12 @@ export function describeSlowDisk({ name, fsyncMs, othersMs, leads, movedTo }: Sl
   const what = isSlow
     ? `the disk of ${name} is slow: fsync takes up to ${fsyncMs} ms (p99), that of other members ${othersMs} ms`
     : `${name} does not answer its own requests in time, while fsync of other members takes ${othersMs} ms (p99): the cause is not known`;
-  const moved = movedTo === null ? '' : `; the leadership was moved to ${movedTo}`;
+  const moved = movedTo === null ? '' : `; the leadership was transferred to ${movedTo}`;
   const effect = leads ? `; it is the leader, so every write waits for ${isSlow ? 'its disk' : 'it'}` : moved;
-  if (!isSlow) return { text: `${what}${effect}`, heading: 'slow-requests' };
-  return { text: `${what}${effect}. Replace the instance, or give its volume more throughput`, heading: 'slow-disk' };
+  if (!isSlow) return { text: `${what}${effect}`, heading: 'slow-requests', member: name };
+  return {
+    text: `${what}${effect}. Replace the instance, or give its volume more throughput`,
+    heading: 'slow-disk',
+    member: name,
+  };
 }

@@ -86,7 +86,7 @@ export const crashMetrics = {
 
 /** Metrics of the cluster from the leader's agent, with the dimension `Cluster`. */
 export const clusterMetrics = {
-  /** Desired capacity of the groups of all regions. */
+  /** Desired capacity of the Auto Scaling groups of all regions. */
   MembersWanted: 'Count',
   /** Members that vote, healthy or not. */
   Voters: 'Count',
@@ -98,7 +98,7 @@ export const clusterMetrics = {
   QuorumMargin: 'Count',
   /** Directions in which a member has been unable to connect to the peer port of another one that runs. */
   BrokenLinks: 'Count',
-  /** Healthy voters that are missing from the desired capacity. Foreign members do not count as present. */
+  /** Healthy voters that are missing from the desired capacity. Unmanaged members do not count as present. */
   MembersMissing: 'Count',
   /** Members whose instance is gone, and that are not removed yet. */
   DeadMembers: 'Count',
@@ -116,13 +116,13 @@ export const clusterMetrics = {
   DifferingMembers: 'Count',
   /** Number of different releases of etcd, less one. */
   VersionSkew: 'Count',
-  /** 1 if a name of the cluster has a record that the cluster did not create. For an endpoint, only if it points to a former member. */
+  /** 1 if a DNS name of the cluster has a record that the cluster did not create. For an endpoint, only if it points to a former member. */
   DnsNotOurs: 'Count',
   /** 1 if the DNS records could not be read or changed. */
   DnsUnknown: 'Count',
   /** Age of the oldest acknowledged write that the newest restorable state lacks. */
   ArchiveBehind: 'Seconds',
-  /** How often the archive has begun again after a gap in the last 15 minutes. */
+  /** How often the archive has restarted after a gap in the last 15 minutes. */
   ArchiveGaps: 'Count',
   /** 1 until ClusterBootstrap has finished. */
   BootstrapUnfinished: 'Count',
@@ -145,7 +145,7 @@ const authMetrics = {
   AuthNotEnforced: 'Count',
 } as const satisfies Record<string, Unit>;
 
-/** From the leader's agent, with the dimensions `Cluster` and `Client`: 1 while the newest certificate ends soon or has ended. */
+/** From the leader's agent, with the dimensions `Cluster` and `Client`: 1 while the newest certificate expires soon or has expired. */
 export const clientMetric = 'ClientCertificateEnding';
 
 export type MemberMetric = keyof typeof memberMetrics | keyof typeof volumeMetrics | keyof typeof crashMetrics;
@@ -254,7 +254,9 @@ export interface ClusterMetricFacts {
 export function clusterValues(facts: ClusterMetricFacts): Values<ClusterMetric> {
   const { members, wanted, versions, findings, alarms, dns, differing } = facts;
   const corrupt = alarms?.filter((alarm) => alarm === 'CORRUPT').length ?? null;
-  const found = (kind: Finding['kind']) => new Set(findings?.filter((one) => one.kind === kind).map(subject)).size;
+  // A member counts once, even with two findings.
+  const found = (kind: Finding['kind']) =>
+    new Set(findings?.filter((one) => one.kind === kind).map(({ memberId }) => memberId)).size;
   return {
     ...(members !== null && membershipValues(members, wanted)),
     ...(findings !== null && {
@@ -292,11 +294,6 @@ function membershipValues(members: readonly KnownMember[], wanted: number): Valu
     BrokenLinks: findClosedLinks(members).length,
     MembersMissing: Math.max(0, wanted - voters.filter((member) => member.healthy && !member.foreign).length),
   };
-}
-
-/** Counts a member once, even with two findings. */
-function subject({ text }: Finding): string {
-  return /\bi-[0-9a-f]+\b|the member [0-9a-f]+/.exec(text)?.[0] ?? text;
 }
 
 function lockValues({ lock, nowMs }: ClusterMetricFacts): Values<ClusterMetric> {

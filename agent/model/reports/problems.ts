@@ -1,14 +1,22 @@
-import type { Heading } from './headings.ts';
+import type { Heading } from './codes.ts';
+import type { Finding } from './findings.ts';
 import type { ReasonCode } from './reasons.ts';
 import { measureJsonBytes, shortenText } from './shortTexts.ts';
 
 /** A problem that an operator has to solve, in the format of the agents, `status` and the page. */
-export interface Problem {
-  /** What happened, to which resource, and what to do next. */
-  readonly text: string;
+export interface Problem extends Finding {
+  /** Its code in codes.ts. Agents of 2.0 send only this field, `text` and `code`. */
   readonly heading: Heading;
   /** Distinguishes problems with the same heading, where a program depends on that. */
   readonly code?: ReasonCode;
+  /** When it has begun, or will begin, ISO 8601. */
+  readonly since?: string;
+  /** The status merges the problems of several members, unless this, their heading or their code differs. */
+  readonly cause?: string | undefined;
+  /** Of a merged problem, beside `member`. */
+  readonly otherMembers?: readonly string[];
+  /** Whether some clients may be spared the effect of its code. */
+  readonly isPartial?: boolean;
 }
 
 /** Run Command cuts a reply after 24,000 characters, and tasks and commands then cannot read any of it. */

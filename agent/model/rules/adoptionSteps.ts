@@ -56,7 +56,7 @@ export function decideRemoval(facts: MixedFacts, side: Side, needed: number): Re
 export function whyRemovalIsUnsafe({ members, sinceChangeMs }: MixedFacts, member: KnownMember): string | null {
   const unsafe = whyChangeIsUnsafe(members, { kind: 'remove', id: member.id });
   if (unsafe !== null) return `without ${nameMember(member)}, the quorum would be lost: ${unsafe}`;
-  return sinceChangeMs < settleMs ? 'the last membership change has to settle' : null;
+  return sinceChangeMs < settleMs ? 'the last membership change was only seconds ago' : null;
 }
 
 function wait(reason: string): RemovalDecision {

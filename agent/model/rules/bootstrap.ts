@@ -56,7 +56,8 @@ export function decideBoot({ instanceId, disk, record }: BootFacts): BootDecisio
   const { isStored, stoppedByRecovery, data } = disk;
   // The cluster may already run from the stored data. A second member with this identity would serve a diverged
   // history.
-  if (isStored) return wait('leaving', 'the data of this member is stored for the next start of the cluster');
+  if (isStored)
+    return wait('leaving', 'the data of this member is the final backup, for the next start of the cluster');
   if (stoppedByRecovery !== null) return wait('leaving', stoppedByRecovery);
   if ('fault' in data) return wait('starting', data.fault);
   // Such as a copied volume. Two members with one identity would violate raft's guarantees.
@@ -65,7 +66,7 @@ export function decideBoot({ instanceId, disk, record }: BootFacts): BootDecisio
   if (isWiped(data)) return { action: 'setAside', why: 'wiped', reason: 'the data of this member is missing' };
   if (data.hasMember && data.spec !== null)
     return { action: 'start', spec: data.spec, reason: 'the disk holds a member' };
-  if (record === undefined) return { action: 'readRecord', reason: 'the cluster record is needed' };
+  if (record === undefined) return { action: 'readRecord', reason: 'the DynamoDB table is needed' };
   return decideWithRecord(instanceId, data, record);
 }
 

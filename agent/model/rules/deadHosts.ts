@@ -30,9 +30,9 @@ export function whyDead(member: KnownMember, members: readonly KnownMember[]): s
   if (member.isGivenUp && (!member.healthy || member.agentFault === 'silent'))
     return `is in ${member.region}, which was given up`;
   const sound = members.map((one) => ({ ...one, healthy: one.healthy && !one.differs }));
-  if (member.isAbandoned && canPause(member.id, sound)) return 'is being terminated, and its agent is silent';
+  if (member.isAbandoned && canPause(member.id, sound)) return 'is being terminated, and its agent does not respond';
   if (member.healthy) return null;
   if (member.instance === 'gone') return 'is gone';
   if (!member.isSilentInTermination || !canPause(member.id, sound)) return null;
-  return `is being terminated, and has been silent for ${deadHostAfterMs / 1000} s`;
+  return `is being terminated, and has not responded for ${deadHostAfterMs / 1000} s`;
 }

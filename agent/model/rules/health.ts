@@ -26,7 +26,7 @@ export interface ObservedStatus {
    */
   readonly readAndWrite:
     | { readonly ok: true }
-    | { readonly ok: false; readonly error: string; readonly code?: ReasonCode };
+    | { readonly ok: false; readonly error: string; readonly code?: ReasonCode; readonly isTimeout?: boolean };
   /** Names of the listed members. */
   readonly members: readonly string[] | null;
   /** NOSPACE or CORRUPT. An alarm of any member stops the writes of all. */

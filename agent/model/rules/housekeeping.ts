@@ -16,6 +16,8 @@ export interface Finding {
   readonly kind: 'deadMember' | 'lateNewMember' | 'memberMissing' | 'surplusMember' | 'evenSize';
   /** One sentence. */
   readonly text: string;
+  /** Absent if it concerns the whole cluster. */
+  readonly memberId?: string;
 }
 
 export interface HousekeepingDecision {
@@ -32,7 +34,7 @@ export function decideHousekeeping(facts: HousekeepingFacts): HousekeepingDecisi
   const describeDead = (member: KnownMember): string =>
     `the instance of ${nameMember(member)} ${whyDead(member, facts.members)}`;
   const findings = [
-    ...dead.map((member): Finding => ({ kind: 'deadMember', text: describeDead(member) })),
+    ...dead.map((member): Finding => ({ kind: 'deadMember', text: describeDead(member), memberId: member.id })),
     ...findLateNewMembers(facts),
     ...findWrongCount(facts, dead.length),
     ...findEvenSize(facts),
@@ -42,7 +44,7 @@ export function decideHousekeeping(facts: HousekeepingFacts): HousekeepingDecisi
   const unsafe = whyChangeIsUnsafe(facts.members, { kind: 'remove', id: first.id });
   if (unsafe !== null) {
     const text = `${nameMember(first)} cannot be removed: ${unsafe}`;
-    return { remove: null, findings: [...findings, { kind: 'deadMember', text }] };
+    return { remove: null, findings: [...findings, { kind: 'deadMember', text, memberId: first.id }] };
   }
   if (facts.sinceChangeMs < settleMs) return { remove: null, findings };
   return { remove: { memberId: first.id, reason: describeDead(first) }, findings };
@@ -58,6 +60,7 @@ function findLateNewMembers({ members, seenForMs }: HousekeepingFacts): Finding[
     .filter((member) => isNewMember(member) && (seenForMs.get(member.id) ?? 0) >= newMemberDeadlineMs)
     .map((member) => ({
       kind: 'lateNewMember',
+      memberId: member.id,
       text: `${nameMember(member)} was added over ${newMemberDeadlineMs / 1000} s ago and is not a voter yet`,
     }));
 }

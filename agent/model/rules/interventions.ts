@@ -137,7 +137,7 @@ const rules: Readonly<Record<Intervention, Rule>> = {
   rollback: { does: 'restart etcd to undo the step of an operation', inPause: 'runs' },
   removal: { does: 'stop etcd to remove its member', inPause: 'runs' },
   drill: { does: 'cause the failure of a drill', inPause: 'stops' },
-  cutOff: { does: 'restart an etcd that is cut off', inPause: 'stops' },
+  cutOff: { does: 'restart a partitioned etcd', inPause: 'stops' },
   hung: { does: 'restart a hung etcd', inPause: 'stops', brake: brakes.sickMember },
   stalledDisk: { does: 'restart an etcd whose disk stalls', inPause: 'stops', brake: brakes.sickMember },
   slow: { does: 'restart a slow etcd', inPause: 'stops', brake: brakes.sickMember },
@@ -145,24 +145,28 @@ const rules: Readonly<Record<Intervention, Rule>> = {
   recovery: { does: 'stop etcd for a recovery', inPause: 'runs' },
   regionGivenUp: { does: 'stop etcd in a region that was given up', inPause: 'runs' },
   fenced: { does: 'stop an etcd whose writes would be thrown away', inPause: 'runs' },
-  termination: { does: 'stop etcd to store its data', inPause: 'runs' },
+  termination: { does: 'stop etcd to save its data', inPause: 'runs' },
 
   // Moves of the leadership
-  handOver: { does: 'hand over the leadership', inPause: 'runs' },
-  slowLeader: { does: 'move the leadership from a slow member', inPause: 'stops', brake: brakes.slowLeader },
+  handOver: { does: 'transfer the leadership', inPause: 'runs' },
+  slowLeader: { does: 'transfer the leadership from a slow member', inPause: 'stops', brake: brakes.slowLeader },
   unexplainedSlowLeader: {
-    does: 'move the leadership from a member that answers late',
+    does: 'transfer the leadership from a member that answers late',
     inPause: 'stops',
     brake: brakes.unexplainedSlowLeader,
   },
-  betterLeader: { does: 'move the leadership to a preferred member', inPause: 'stops', brake: brakes.betterLeader },
+  betterLeader: { does: 'transfer the leadership to a preferred member', inPause: 'stops', brake: brakes.betterLeader },
   unreachedLeader: {
-    does: 'move the leadership to a member that more voters reach',
+    does: 'transfer the leadership to a member that more voters reach',
     inPause: 'stops',
     brake: brakes.unreachedLeader,
   },
-  wrongData: { does: 'move the leadership from differing data', inPause: 'runs', brake: brakes.unsoundLeader },
-  damagedLeader: { does: 'move the leadership from a damaged member', inPause: 'runs', brake: brakes.unsoundLeader },
+  wrongData: { does: 'transfer the leadership from differing data', inPause: 'runs', brake: brakes.unsoundLeader },
+  damagedLeader: {
+    does: 'transfer the leadership from a damaged member',
+    inPause: 'runs',
+    brake: brakes.unsoundLeader,
+  },
   takeover: { does: 'take over the leadership', inPause: 'runs', brake: brakes.takeover },
 
   // Duties (lockRules.ts)

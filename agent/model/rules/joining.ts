@@ -51,7 +51,7 @@ export function decideJoin(facts: JoinFacts): JoinDecision {
     return wait(`${nameMember(ownEntry)} is running with the name or the address of this instance`);
   if (ownEntry?.foreign && ownEntry.name !== '')
     return wait(
-      `${nameMember(ownEntry)}, which this cluster did not start, is registered at ${self.peerUrl}: remove that member, or terminate this instance, whose successor gets another address`,
+      `${nameMember(ownEntry)}, which this cluster did not start, is registered at ${self.peerUrl}: remove that member, or terminate this instance, whose replacement gets another address`,
     );
   // It was started on a disk that no longer exists, or its registration is unknown. Under its id, it may have voted.
   if (ownEntry !== undefined)
@@ -106,7 +106,7 @@ function decideRemoval(facts: JoinFacts, member: KnownMember, why: string): Join
 function whyRemovalIsUnsafe({ members, sinceChangeMs }: JoinFacts, id: string, learner: boolean): string | null {
   const unsafe = whyChangeIsUnsafe(members, { kind: 'remove', id: id });
   if (unsafe !== null) return `the quorum would be lost: ${unsafe}`;
-  return learner || sinceChangeMs >= settleMs ? null : 'the last membership change has to settle';
+  return learner || sinceChangeMs >= settleMs ? null : 'the last membership change was only seconds ago';
 }
 
 /**
@@ -118,7 +118,7 @@ function decideAddition({ self, members, version, sinceChangeMs, restartedBy, le
   // The leader sends its snapshot to the new member.
   if (leader?.differs)
     return wait(
-      `the data of the leader, ${nameMember(leader)}, differs from that of the majority: it must hand over first`,
+      `the data of the leader, ${nameMember(leader)}, differs from that of the majority: it must transfer the leadership first`,
     );
   const voters = members.filter(({ isLearner }) => !isLearner);
   const asLearner = getMinorFacts(version).learners && voters.length === members.length;
@@ -132,7 +132,7 @@ function decideAddition({ self, members, version, sinceChangeMs, restartedBy, le
   const [only] = members;
   const regrows = members.length === 1 && only?.healthy === true && only.name === restartedBy;
   if (unsafe !== null && !regrows) return wait(`adding ${self.name} is not safe now: ${unsafe}`);
-  if (sinceChangeMs < settleMs) return wait('the last membership change has to settle');
+  if (sinceChangeMs < settleMs) return wait('the last membership change was only seconds ago');
   return { action: 'add', asLearner, reason: `added as a ${asLearner ? 'learner' : 'voter'}` };
 }
 

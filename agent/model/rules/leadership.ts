@@ -122,10 +122,10 @@ function decideForSlowLeader(facts: LeadershipFacts, own: KnownMember): Leadersh
   const able = chooseSuccessors('slowLeader', { ...facts, leaderId: own.id }, isFaster);
   if (able.length === 0)
     return stay(
-      `${why}: no other voter has a fast ${part}, apart from those that lost the leadership recently or whose agent is silent`,
+      `${why}: no other voter has a fast ${part}, apart from those that lost the leadership recently or whose agent does not respond`,
     );
   if (compareVersions(version, moveLeaderFrom) < 0)
-    return stay(`${why}, and etcd ${version} cannot move the leadership`);
+    return stay(`${why}, and etcd ${version} cannot transfer the leadership`);
   // An election may select this member again, or the move may have failed.
   if (sinceMoveMs < slowAllowedMs) return stay(why);
   const move = nameUnsoundMove(facts, own) ?? (isSick(diagnosis) ? 'slowLeader' : 'unexplainedSlowLeader');
@@ -142,9 +142,9 @@ function decideForWrongLeader(facts: LeadershipFacts, own: KnownMember): Leaders
   const merit = findQuorumRegion(members) === null ? 'is the home region' : 'holds the quorum';
   const why = {
     wrongData: `the data of the leader, ${nameMember(own)}, differs from that of the majority`,
-    damagedLeader: `the log of the leader, ${nameMember(own)}, is damaged`,
+    damagedLeader: `the WAL of the leader, ${nameMember(own)}, is damaged`,
     betterLeader: own.relieved
-      ? `${nameMember(own)} leads again, although the leadership was moved away from it recently`
+      ? `${nameMember(own)} leads again, although the leadership was transferred away from it recently`
       : `${preferred} ${merit}, and ${nameMember(own)} leads from ${own.region}`,
   }[move];
   const better = chooseSuccessors(
@@ -154,7 +154,7 @@ function decideForWrongLeader(facts: LeadershipFacts, own: KnownMember): Leaders
   );
   if (better.length === 0 || !canPause(null, members)) return stay(`${why}: no preferred member can lead now`);
   if (compareVersions(version, moveLeaderFrom) < 0)
-    return stay(`${why}, and etcd ${version} cannot move the leadership`);
+    return stay(`${why}, and etcd ${version} cannot transfer the leadership`);
   if (awayForMs < awayAllowedMs) return { action: 'stay', reason: why, away: true };
   return { action: 'move', to: better, reason: why, relieve: false, move };
 }

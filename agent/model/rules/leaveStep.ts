@@ -106,9 +106,9 @@ export function decideLeaveStep({
   if (givenUp) return { action: 'go', reason: givenUp };
   if (disk === 'empty') return { action: 'go', reason: 'this instance was never a member' };
   if (disk === 'member' && isUnchecked(dormant, instanceId))
-    return { action: 'store', as: 'kept', reason: 'this instance may have later writes than the stored data' };
+    return { action: 'store', as: 'kept', reason: 'this instance may have later writes than the final backup' };
   if (isCovered(dormant, instanceId) || (isDormant(dormant) && disk === 'claim'))
-    return { action: 'go', reason: 'the cluster has no members, and its data is stored' };
+    return { action: 'go', reason: 'the cluster has no members, and its final backup is uploaded' };
   if (cluster === undefined) return { action: 'readCluster', reason: 'the state of the cluster is needed' };
   if (cluster.isNeverCreated)
     return { action: 'go', reason: 'the stack is deleted, and the cluster was never created' };
@@ -156,7 +156,7 @@ function decideWithQuorum(cluster: WithQuorum, done: LeaveProgress): LeaveStep {
 function whyStay({ members, memberId, wanted, leavers }: WithQuorum): string | null {
   const left = selectOwnMembers(members).filter(({ id, isLearner }) => !isLearner && id !== memberId);
   if (left.length === 0 || wanted > 0 || left.some(({ name }) => leavers.includes(name))) return null;
-  return `the agents of ${left.map(nameMember).join(', ')} have not confirmed that they leave: this member waits until their lifecycle hooks expire, and then stores the data`;
+  return `the agents of ${left.map(nameMember).join(', ')} have not confirmed that they leave: this member waits until their lifecycle hooks expire, and then uploads the final backup`;
 }
 
 /** The leader's agent may be one of the silent ones, and its housekeeping does not remove the second of two voters. */
@@ -164,7 +164,7 @@ function findAbandonedRemoval({ members, sinceChangeMs }: WithQuorum): LeaveStep
   const isSafe = (id: string) => whyChangeIsUnsafe(distrustDifferingData(members), { kind: 'remove', id }) === null;
   const member = members.find(({ id, isAbandoned }) => isAbandoned && isSafe(id));
   if (member === undefined || sinceChangeMs < settleMs) return null;
-  const reason = `no members are wanted, and the agent of ${nameMember(member)} is silent`;
+  const reason = `no members are wanted, and the agent of ${nameMember(member)} does not respond`;
   return { action: 'removeOther', memberId: member.id, reason };
 }
 
@@ -201,7 +201,7 @@ function decideWithoutQuorum(cluster: WithoutQuorum, instanceId: string): LeaveS
   const awake = rest.others.filter((one) => !one.gone && !silent.includes(one));
   if (silent.length + awake.length === 0 || !(isUnwanted || mayBeLast)) return wait;
   if (!isBestLeaver({ ...rest, others: awake }, instanceId)) return wait;
-  const reason = 'all other instances leave too or are silent, and no known log reaches further';
+  const reason = 'all other instances leave too or do not respond, and no known WAL reaches further';
   return store(
     isUnwanted ? 'unwanted' : 'kept',
     reason,

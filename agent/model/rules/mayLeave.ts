@@ -73,7 +73,7 @@ function whyRemovalMustWait(
     if (learner === undefined) return `${tooFew}: a new member has to join first`;
     return `${tooFew}: ${nameMember(learner)} has to become a voter first`;
   }
-  return sinceChangeMs < settleMs ? 'the last membership change has to settle' : null;
+  return sinceChangeMs < settleMs ? 'the last membership change was only seconds ago' : null;
 }
 
 /** Agents never remove a foreign member, so that only an operator can end the wait for one. */

@@ -68,5 +68,5 @@ export function whyClusterKeepsData(ownId: string, { members, sinceChangeMs }: C
   const newMember = members.find((member) => member.id !== ownId && isNewMember(member));
   if (newMember !== undefined) return `${nameMember(newMember)} is joining, and one member is replaced at a time`;
   // In this time, a member whose data was set aside removes its old registration.
-  return sinceChangeMs < 2 * settleMs ? 'the last membership change has to settle' : null;
+  return sinceChangeMs < 2 * settleMs ? 'the last membership change was only seconds ago' : null;
 }

@@ -126,7 +126,7 @@ export function planHandOver(ownId: string, version: string, facts: SuccessionFa
   if (facts.leaderId !== ownId || others.length === 0 || compareVersions(version, moveLeaderFrom) < 0) return null;
   const to = chooseSuccessors('restart', facts);
   if (to.length > 0) return { action: 'handOver', to };
-  const why = `the agents of ${others.map(nameMember).join(', ')} are silent`;
+  const why = `the agents of ${others.map(nameMember).join(', ')} do not respond`;
   const orData = others.some(({ differs }) => differs) ? ', or their data differs' : '';
   return { action: 'wait', reason: `no member can take over the leader's duties: ${why}${orData}` };
 }

@@ -116,9 +116,16 @@ export function notRenewedProblem({ name, validity, nowMs, failure }: Renewal): 
   const at = new Date(notAfterMs).toISOString();
   const effect =
     nowMs < notAfterMs
-      ? `the certificates of ${name} end at ${at}, and from then on it refuses clients and members`
-      : `${name} refuses new connections of clients and members: its certificates ended at ${at}`;
+      ? `the certificates of ${name} expire at ${at}, and from then on it refuses clients and members`
+      : `${name} refuses new connections of clients and members: its certificates expired at ${at}`;
   const why = failure ?? 'the agent has not tried since its start, and does so within a minute';
   const code = nowMs < notAfterMs ? 'other' : 'certificatesEnded';
-  return { text: `${effect}. They were not renewed: ${why}`, heading: 'certificates-not-renewed', code };
+  return {
+    text: `${effect}. They were not renewed: ${why}`,
+    heading: 'certificates-not-renewed',
+    code,
+    member: name,
+    since: at,
+    cause: why,
+  };
 }

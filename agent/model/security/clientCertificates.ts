@@ -13,7 +13,7 @@ import { queryRevocations, selectUnrevoked } from './revocations.ts';
 
 /** Why a client cannot connect after a step of a rotation. Each text completes "its certificate". */
 export const lockOutTexts = {
-  signerDropped: 'is from an authority that the members no longer trust',
+  signerDropped: 'is from a CA that the members no longer trust',
   lacksAuthority: 'was issued without the CA certificate that verifies the members now',
 } as const;
 export type LockOutCause = keyof typeof lockOutTexts;

@@ -2,6 +2,7 @@
 
 import type { Problem } from '../reports/problems.ts';
 import { quote, quoteText } from '../reports/usersText.ts';
+import { ownProgram, toRun } from '../reports/wayOut.ts';
 import { commonNames } from '../security/certificates.ts';
 import { createEntryLookup, isRoleOfAgents, listUsers, selectUndeclared, subtractEntries } from './authEntries.ts';
 import type { AuthEntry, AuthState, Difference, NotedUsers } from './authRecord.ts';
@@ -142,21 +143,22 @@ export function summarizeDifferences(differences: readonly Difference[]): string
   return [...listed, ...(more > 0 ? [`and ${more} more`] : [])].join('; ');
 }
 
-export const acceptanceAdvice = 'Take back what you did not give, and accept the rest: etcd-appliance users';
+export const acceptanceAdvice = 'Revoke what you did not grant, and accept the rest';
+export const waysToAcceptance = [toRun('review the users, and accept them', ownProgram, 'users')];
 
 /** Returns a problem while rights are suspended, whether or not the setting `auth` is true. */
 export function listSuspensionProblems(state: Pick<AuthState, 'noted'> | null): readonly Problem[] {
   const suspended = listSuspended(state?.noted);
   if (suspended.length === 0) return [];
-  const text = `the restored data has rights that were taken back since, and they give no access. If you accept them, ${summarizeDifferences(suspended)}. Decide with: etcd-appliance users`;
-  return [{ text, heading: 'users-differ' }];
+  const text = `the restored data has rights that were revoked since, and they give no access. If you accept them, ${summarizeDifferences(suspended)}`;
+  return [{ text, heading: 'users-differ', ways: waysToAcceptance }];
 }
 
 export function listDifferenceProblems(state: Pick<AuthState, 'noted'> | null): readonly Problem[] {
   const unaccepted = (state?.noted?.unaccepted ?? []).filter(({ kind }) => kind !== 'suspended');
   if (unaccepted.length === 0) return [];
   const text = `auth was off or may have been, so any client may have caused this: ${summarizeDifferences(unaccepted)}. ${acceptanceAdvice}`;
-  return [{ text, heading: 'users-differ' }];
+  return [{ text, heading: 'users-differ', ways: waysToAcceptance }];
 }
 
 /** Covers the time until the leader's agent has compared the users, and a change of the leader. */

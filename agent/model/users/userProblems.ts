@@ -1,8 +1,10 @@
 /** Decides whether the agents may change users, and whether auth may be enabled. Pure. */
 
 import { type AdoptionRecord, isMixed } from '../record/adoption.ts';
+import { type Finding, toFinding, type Wording } from '../reports/findings.ts';
 import type { Problem } from '../reports/problems.ts';
 import { summarizeNames } from '../reports/shortTexts.ts';
+import { ownProgram, toRun, toStart, type WayOut } from '../reports/wayOut.ts';
 import type { CertifiedClient } from '../security/clientCertificates.ts';
 import type { ClusterTransport } from '../security/transport.ts';
 import { compareVersions } from '../versions/versions.ts';
@@ -17,19 +19,21 @@ export interface RunningCluster {
   readonly adoption: AdoptionRecord | null;
 }
 
-export function toNotAppliedProblem(reason: string): Problem {
-  return { text: `the settings users and auth are not applied: ${reason}`, heading: 'users-not-applied' };
+export function toNotAppliedProblem(reason: Wording): Problem {
+  const found = toFinding(reason);
+  return { ...found, text: `the settings users and auth are not applied: ${found.text}`, heading: 'users-not-applied' };
 }
 
 /** Returns why this cluster cannot have declared users; empty if it can. */
 export function listObstaclesToUsers({ clusterVersion, transport, adoption }: RunningCluster): readonly Problem[] {
   const isSecure = transport.settled === 'tls' && !transport.moving;
+  const toTls = [toStart('accept only TLS', 'MigrateToTls', { to: 'tls' })];
   return [
-    ...(isSecure ? [] : ['the cluster accepts clients without TLS. Run MigrateToTls with {"to": "tls"}']),
+    ...(isSecure ? [] : [{ text: 'the cluster accepts clients without TLS', ways: toTls }]),
     ...(compareVersions(clusterVersion, firstWithUsers) < 0
       ? [`the cluster version is ${clusterVersion}. Upgrade to etcd 3.5 or later`]
       : []),
-    ...(isMixed(adoption) ? ['the cluster has members of the adopted one. Complete AdoptCluster'] : []),
+    ...(isMixed(adoption) ? ['the cluster has members of the adopted one. Complete the adoption'] : []),
   ].map(toNotAppliedProblem);
 }
 
@@ -58,7 +62,8 @@ export interface AuthFacts extends UserFacts {
   readonly trustsOldAuthority: boolean;
 }
 
-const confirmation = 'confirm each: client-certificate --dismiss NAME. Renew its certificate once auth is on';
+const toDismiss = (goal: string) => toRun(goal, ownProgram, 'client-certificate', '--dismiss', 'NAME');
+const toConfirm = { ...toDismiss('confirm a user'), remark: 'Renew its certificate once auth is on' };
 
 /** Returns what auth waits for the first time, once all users match; empty if no known client would be locked out. */
 export function listObstaclesToAuth(facts: AuthFacts): readonly Problem[] {
@@ -67,18 +72,25 @@ export function listObstaclesToAuth(facts: AuthFacts): readonly Problem[] {
   const valid = clients.filter(
     (one) => !one.dismissed && !one.dismissedForAuth && (one.validWithCommonName || one.validForGateway),
   );
-  const describeClients = (those: readonly { readonly name: string }[], what: string, remedy: string) =>
-    those.length === 0 ? [] : [`${what}: ${summarizeNames(those.map(({ name }) => name))}. ${remedy}`];
+  const describeClients = (
+    those: readonly { name: string }[],
+    what: string,
+    remedy: string,
+    ...ways: WayOut[]
+  ): Finding[] =>
+    those.length === 0 ? [] : [{ text: `${what}: ${summarizeNames(those.map(({ name }) => name))}. ${remedy}`, ways }];
   return [
     ...describeClients(
       valid.filter(({ name }) => !hasName(etcd.users, name)),
       'valid client certificates have no user',
-      'Add each to the setting users, or dismiss it: client-certificate --dismiss NAME',
+      'Add each to the setting users, or dismiss it',
+      toDismiss('dismiss a client'),
     ),
     ...describeClients(
       valid.filter(({ name, gateway }) => isGateway(name) && !gateway),
       'the gateway would reject the common name in the certificates of gateway users',
-      'Give each a new certificate: client-certificate --name NAME --renew',
+      'Give each a new certificate',
+      toRun('renew a certificate', ownProgram, 'client-certificate', '--name', 'NAME', '--renew'),
     ),
     // A renewal does not show that all clients of that name have loaded it. A later deployment is the operator's word.
     ...describeClients(
@@ -86,12 +98,14 @@ export function listObstaclesToAuth(facts: AuthFacts): readonly Problem[] {
         (one) => isGateway(one.name) && one.gateway && one.validWithCommonName && (one.issuedAt ?? '') > deployedAt,
       ),
       'gateway users may still use an older certificate with a common name',
-      `Once their clients use the new certificate and the password, ${confirmation}`,
+      'Once their clients use the new certificate and the password, confirm each user',
+      toConfirm,
     ),
     ...describeClients(
       valid.filter(({ name }) => isGateway(name) && hasName(etcd.users, name) && !isMadeByAgents(etcd, name)),
       'gateway users were made by hand, and may have another password than their secret',
-      `Delete each user, so that it gets that password. If its clients have its own password, ${confirmation}`,
+      'Delete each user, so that it gets that password. If its clients have its own password, confirm each user',
+      toConfirm,
     ),
     ...describeClients(
       valid.filter(({ name, gateway }) => gateway && !isGateway(name) && isMadeByAgents(etcd, name)),
@@ -107,5 +121,7 @@ export function listObstaclesToAuth(facts: AuthFacts): readonly Problem[] {
       ? ["clients of the adopted cluster's CA are unknown. Remove adopt.secretArn, or run etcdctl auth enable"]
       : []),
     ...(paused === null ? [] : [`${paused}. Auth is enabled afterwards`]),
-  ].map((reason) => ({ text: `auth is still off: ${reason}`, heading: 'auth-waits' }));
+  ]
+    .map(toFinding)
+    .map((found) => ({ ...found, text: `auth is still off: ${found.text}`, heading: 'auth-waits' }));
 }

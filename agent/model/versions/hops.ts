@@ -62,7 +62,7 @@ const table: Readonly<Record<Minor, HopFacts>> = {
     noWayBack: {
       value: true,
       reason:
-        'etcd 2.3 panics on the log that 3.0 has written to: 3.0 pads its records, and 2.3 reads the padding as part of the length',
+        'etcd 2.3 panics on the WAL that 3.0 has written to: 3.0 pads its records, and 2.3 reads the padding as part of the length',
       source: 'measured; wal/encoder.go of 3.0 and wal/decoder.go of 2.3',
     },
   },
@@ -115,12 +115,12 @@ const table: Readonly<Record<Minor, HopFacts>> = {
     },
     raftSnapshot: {
       value: true,
-      reason: 'etcd 3.6 does not start with v2 requests in its log',
+      reason: 'etcd 3.6 does not start with v2 requests in its WAL',
       source: 'etcd issue 20870',
     },
     emptyV2Store: {
       value: true,
-      reason: 'etcd 3.6 does not start where the v2 store or the log still holds keys of the v2 API',
+      reason: 'etcd 3.6 does not start where the v2 store or the WAL still holds keys of the v2 API',
       source: 'etcd issue 20870; Documentation upgrade_3_6',
     },
     v2ApiOff: {

@@ -77,7 +77,7 @@ export async function prepareNewCluster(cluster: NewCluster): Promise<LogState> 
   if (readLogState(cluster.dataDir)?.clusterId !== cluster.clusterId) await replaceLog(folder, cluster);
   await removeOldLog(folder, cluster);
   const state = readLogState(cluster.dataDir);
-  if (state === null) throw new Error(`${folder} holds no log`);
+  if (state === null) throw new Error(`${folder} holds no WAL`);
   return state;
 }
 
@@ -85,7 +85,7 @@ export async function prepareNewCluster(cluster: NewCluster): Promise<LogState> 
 async function replaceLog(folder: string, cluster: NewCluster): Promise<void> {
   const names = listLogFiles(folder);
   const newest = parseLogName(names.at(-1) ?? '');
-  if (newest === null) throw new Error(`${folder} holds no log`);
+  if (newest === null) throw new Error(`${folder} holds no WAL`);
   const log = await surveyLog(folder, names);
   const snapshot = await findNewestSnapshot(cluster.dataDir, log);
   const omitted = selectOmitted(log, snapshot, readAppliedIndexOrZero(cluster.dataDir));
@@ -129,7 +129,7 @@ async function* buildNewRecords(
   const { clusterId, peerUrl } = cluster;
   const membershipChanges = log.changes.filter((change) => change.index > snapshot.index);
   const configuration = applyMembershipChanges(snapshot.configuration, membershipChanges);
-  if (log.memberId === null) throw new Error('the log names no member');
+  if (log.memberId === null) throw new Error('the WAL names no member');
   // Data from the archive belongs to no member in particular.
   const member = BigInt(`0x${log.memberId}`) || chooseVoter(configuration, snapshot, log);
   yield [buildMetadataRecord(member, BigInt(`0x${clusterId}`)), { kind: recordKinds.snapshot, data: raised.record }];
@@ -143,7 +143,7 @@ async function* buildNewRecords(
   for await (const batch of kept) {
     for (const record of batch) {
       const place = parseEntryPlace(record);
-      if (place.index > index + 1) throw new Error(`the log lacks the entry ${index + 1}`);
+      if (place.index > index + 1) throw new Error(`the WAL lacks the entry ${index + 1}`);
       ({ index, term } = place);
     }
     const entries = batch.flatMap(renumber);
@@ -175,7 +175,7 @@ function chooseVoter({ voters }: Configuration, { configuration }: RaftSnapshot,
 function requireLogReachesDatabase(dataDir: string, lastIndex: number): void {
   const applied = readAppliedIndexOrZero(dataDir);
   if (applied > lastIndex)
-    throw new Error(`the log ends at the entry ${lastIndex}, but the database has applied ${applied}`);
+    throw new Error(`the WAL ends at the entry ${lastIndex}, but the database has applied ${applied}`);
 }
 
 /**

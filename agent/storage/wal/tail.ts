@@ -19,7 +19,7 @@ export class LogGap extends Error {
   readonly index: number;
 
   constructor(index: number) {
-    super(`the log lacks the entry ${index}`);
+    super(`the WAL lacks the entry ${index}`);
     this.index = index;
   }
 }

@@ -57,7 +57,7 @@ export function createVerifiedLog(appliedIndex: number): VerifiedLog {
     const lacksApplied = coverage.lastIndex < appliedIndex;
     if (stop === 'damaged' || (stop === 'end' && lacksApplied)) throw toLogDamage(position);
     if (!coverage.hasMetadata) throw new LogDamage('no record in member/wal names the member');
-    if (lacksApplied) throw new Error(`etcd had not written the entry ${appliedIndex} to its log yet`);
+    if (lacksApplied) throw new Error(`etcd had not written the entry ${appliedIndex} to its WAL yet`);
   }
 
   /** etcd completes a file before it begins the next one. */

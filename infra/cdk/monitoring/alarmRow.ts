@@ -1,12 +1,11 @@
 /** The description of an alarm for the metrics of the agents. */
 import type { IMetric } from 'aws-cdk-lib/aws-cloudwatch';
-import type { Heading } from '#model/reports/headings.ts';
+import type { AlarmId } from '#model/reports/codes.ts';
 
 export interface Row {
-  readonly id: string;
+  readonly id: AlarmId;
   /** Problem, as the part of the alarm's description after the cluster's name. */
   readonly problem: string;
-  readonly heading: Heading;
   readonly metric: IMetric;
   /** Default: `at least`. */
   readonly is?: 'at least' | 'below';

@@ -1,4 +1,4 @@
-/** Alarms for state machines and the Auto Scaling group. Each has a heading in docs/runbook.md. */
+/** Alarms for state machines and the Auto Scaling group. */
 
 import { Aspects, Duration, Stack } from 'aws-cdk-lib';
 import type { IAutoScalingGroup } from 'aws-cdk-lib/aws-autoscaling';
@@ -9,6 +9,7 @@ import { Topic } from 'aws-cdk-lib/aws-sns';
 import type { StateMachine } from 'aws-cdk-lib/aws-stepfunctions';
 import type { Construct } from 'constructs';
 import { overdueMetric } from '#model/record/maintenanceRecord.ts';
+import type { AlarmId } from '#model/reports/codes.ts';
 import { metricNamespace } from '#model/reports/metrics.ts';
 import { type RefusingMachine, refusedAfterMeasuring, refusedStates } from '../../../workflows/parts/request.ts';
 import { type Machines, machinesLog } from '../operations/machines.ts';
@@ -42,12 +43,7 @@ export function createHomeAlarms(
 /** A bootstrap that was stopped or has timed out raises `BootstrapUnfinished` if members run, and else `NoLeader`. */
 function createBootstrapAlarms(scope: Construct, settings: Settings, machine: StateMachine): void {
   const ended = { ClusterBootstrapFailed: countFailures(settings, 'ClusterBootstrap', machine) };
-  createHaltAlarms(
-    scope,
-    settings,
-    ended,
-    alarmText(scope, settings, 'ClusterBootstrap has failed', 'bootstrap-failed'),
-  );
+  createHaltAlarms(scope, settings, ended, 'ClusterBootstrap has failed');
 }
 
 /**
@@ -84,8 +80,8 @@ export function createGroupAlarm(
     alarmDescription: alarmText(
       scope,
       settings,
+      'InstancesMissing',
       `fewer than ${members} instances in service for 10 minutes`,
-      'instances-missing',
     ),
   });
   addWarmUp(alarm, { endsWithData: true });
@@ -109,21 +105,21 @@ function createMaintenanceAlarm(scope: Construct, settings: Settings): void {
     alarmDescription: alarmText(
       scope,
       settings,
+      overdueMetric,
       'maintenance is overdue: an old image or release of etcd, a scheduled event of EC2, or a quorum in one zone',
-      'maintenance-pending',
     ),
   });
 }
 
-/** Alarm texts for failed operations, with their heading in the runbook. */
+/** Alarm texts for failed operations. */
 const operations = {
-  RotateInstances: ['not all instances were replaced', 'rotation-failed'],
-  RollingUpgrade: ['an etcd upgrade failed', 'upgrade-halted'],
-  MigrateToTls: ['the migration to another transport failed', 'tls-migration-halted'],
-  RotateCertificateAuthority: ['the certificate authority was not replaced', 'authority-rotation-halted'],
-  RecoverCluster: ['the cluster was not recovered', 'recovery-halted'],
-  MultiregionMigration: ['the region change failed', 'regions-halted'],
-  AdoptCluster: ['the adoption of the old cluster failed', 'adoption-halted'],
+  RotateInstances: 'not all instances were replaced',
+  RollingUpgrade: 'an etcd upgrade failed',
+  MigrateToTls: 'the migration to another transport failed',
+  RotateCertificateAuthority: 'the CA was not replaced',
+  RecoverCluster: 'the cluster was not recovered',
+  MultiregionMigration: 'the region change failed',
+  AdoptCluster: 'the adoption of the old cluster failed',
 } as const;
 
 /**
@@ -151,7 +147,7 @@ function createOperationAlarms(
   count('FailStates', 'FailStateEntered', '*');
   // A halt that a redrive resumes is a task (workflows/parts/redrive.ts). No other task has such a name.
   count('Halts', 'TaskStateEntered', '* with the lock held');
-  for (const [name, [problem, heading]] of Object.entries(operations)) {
+  for (const [name, problem] of Object.entries(operations)) {
     const machine = machines[name as keyof typeof operations];
     if (machine === undefined) continue;
     const ended = {
@@ -159,7 +155,7 @@ function createOperationAlarms(
       [`${name}TimedOut`]: countAll(machine.metricTimedOut()),
       [`${name}Aborted`]: countAll(machine.metricAborted()),
     };
-    createHaltAlarms(scope, settings, ended, alarmText(scope, settings, problem, heading));
+    createHaltAlarms(scope, settings, ended, problem);
   }
 }
 
@@ -201,11 +197,11 @@ function countFailures(settings: Settings, name: RefusingMachine, machine: State
  */
 function createHaltAlarms(
   scope: Construct,
-  { cluster }: Settings,
-  counts: Readonly<Record<string, Count>>,
-  alarmDescription: string,
+  settings: Settings,
+  counts: Readonly<Partial<Record<AlarmId, Count>>>,
+  problem: string,
 ): void {
-  const held = agentMetric(cluster, 'LockHeldFor', 'Minimum');
+  const held = agentMetric(settings.cluster, 'LockHeldFor', 'Minimum');
   for (const [id, { expression, metrics }] of Object.entries(counts)) {
     const isDecided = `((${expression}) > 0) OR (FILL(held, 1) == 0)`;
     new Alarm(scope, id, {
@@ -216,7 +212,7 @@ function createHaltAlarms(
       datapointsToAlarm: 1,
       comparisonOperator: ComparisonOperator.GREATER_THAN_OR_EQUAL_TO_THRESHOLD,
       treatMissingData: TreatMissingData.IGNORE,
-      alarmDescription,
+      alarmDescription: alarmText(scope, settings, id as AlarmId, problem),
     });
   }
 }

@@ -16,7 +16,6 @@ export function clientAlarmRows(cluster: string): readonly Row[] {
     {
       id: 'FailedRequests',
       problem: 'at least 1 % of the requests have failed in each of 5 minutes',
-      heading: 'failed-requests',
       // In an idle cluster, a single request would be 1 %.
       metric: calculate('Failed requests, percent', 'IF(failed >= 10, 100 * failed / requests, 0)', {
         failed: agentMetric(cluster, 'FailedRequests', 'Sum'),
@@ -27,7 +26,6 @@ export function clientAlarmRows(cluster: string): readonly Row[] {
     {
       id: 'FailedProposals',
       problem: 'at least 5 writes were not committed in each of 5 minutes',
-      heading: 'failed-proposals',
       metric: agentMetric(cluster, 'FailedProposals', 'Sum'),
       threshold: 5,
       periods: 5,
@@ -35,7 +33,6 @@ export function clientAlarmRows(cluster: string): readonly Row[] {
     {
       id: 'FrequentElections',
       problem: 'the leader has changed in 4 of 15 minutes, without an operation',
-      heading: 'frequent-elections',
       // An upgrade moves the leadership in each of its hops.
       metric: calculate(
         'Changes of the leader, without operations',
@@ -53,7 +50,6 @@ export function clientAlarmRows(cluster: string): readonly Row[] {
     {
       id: 'SlowRequests',
       problem: 'requests to a member have taken more than 500 ms (p99) for 10 minutes',
-      heading: 'slow-requests',
       metric: fillWhileAgentsReport(cluster, agentMetric(cluster, 'RequestTime', 'Maximum'), 0),
       // The value is the upper limit of a bucket, and this bucket begins at 500 or 512 ms.
       threshold: 1_000,

@@ -1,4 +1,4 @@
-/** Alarms for the metrics of the agents, one row each. Each has a heading in docs/runbook.md. */
+/** Alarms for the metrics of the agents, one row each. #model/reports/codes.ts has their headings in the runbook. */
 import { Alarm, ComparisonOperator, type IMetric, TreatMissingData } from 'aws-cdk-lib/aws-cloudwatch';
 import type { Construct } from 'constructs';
 import { repeatedGaps } from '#model/data/archiveGaps.ts';
@@ -6,7 +6,6 @@ import { untestedAfterSeconds } from '#model/data/backups.ts';
 import { crashesThatAlarm } from '#model/process/crashes.ts';
 import { clientMetric } from '#model/reports/metrics.ts';
 import { lateShare } from '#model/security/certificates.ts';
-import { clientEndsHeading } from '#model/security/clientCertificates.ts';
 import type { Settings } from '../settings/settings.ts';
 import type { Row } from './alarmRow.ts';
 import { alarmText } from './alarmText.ts';
@@ -34,7 +33,7 @@ export function createDefaultAuthAlarms(scope: Construct, settings: Settings): r
 
 function createAlarms(scope: Construct, settings: Settings, chosen: readonly Row[]): readonly Alarm[] {
   return chosen.map(
-    ({ id, problem, heading, metric, is = 'at least', threshold = 1, periods, withinPeriods, missing = 'ignore' }) => {
+    ({ id, problem, metric, is = 'at least', threshold = 1, periods, withinPeriods, missing = 'ignore' }) => {
       const alarm = new Alarm(scope, id, {
         metric,
         threshold,
@@ -45,7 +44,7 @@ function createAlarms(scope: Construct, settings: Settings, chosen: readonly Row
             ? ComparisonOperator.LESS_THAN_THRESHOLD
             : ComparisonOperator.GREATER_THAN_OR_EQUAL_TO_THRESHOLD,
         treatMissingData: missingData[missing],
-        alarmDescription: alarmText(scope, settings, problem, heading),
+        alarmDescription: alarmText(scope, settings, id, problem),
       });
       // The home region sends data long before the stack of a second one exists.
       if (missing === 'breaching') addWarmUp(alarm, { endsWithData: settings.regions === undefined });
@@ -91,7 +90,6 @@ function rows({ cluster, members, auth }: Settings): readonly Row[] {
           {
             id: 'QuorumAtRisk',
             problem: 'if another member fails, the quorum is lost',
-            heading: 'quorum-at-risk',
             metric: of('QuorumMargin', 'Minimum'),
             is: 'below',
             periods: 3,
@@ -99,84 +97,72 @@ function rows({ cluster, members, auth }: Settings): readonly Row[] {
         ]),
     {
       id: 'NoLeader',
-      problem: 'no member has a leader, or all agents are silent',
-      heading: 'no-leader',
+      problem: 'no member has a leader, or no agent reports metrics',
       ...whenZeroOrStopped(of('HasLeader', 'Maximum')),
     },
     {
       id: 'BrokenLink',
       problem: 'a member cannot connect to another one',
-      heading: 'broken-link',
       metric: of('BrokenLinks', 'Minimum'),
       periods: 2,
     },
     {
       id: 'MemberMissing',
       problem: 'fewer healthy members than expected for 10 minutes',
-      heading: 'member-missing',
       metric: of('MembersMissing', 'Minimum'),
       periods: 10,
     },
     {
       id: 'MemberWaitingToJoin',
       problem: 'an instance has been waiting to join for 15 minutes',
-      heading: 'member-waiting-to-join',
       metric: of('WaitingToJoin', 'Maximum'),
       periods: 15,
     },
     {
       id: 'NewMemberLate',
       problem: 'a new member has not become a voter for 10 minutes',
-      heading: 'new-member-late',
       metric: of('LateNewMembers', 'Minimum'),
       periods: 10,
     },
     {
       id: 'MemberLeaving',
       problem: 'an instance has been leaving for 10 minutes',
-      heading: 'member-leaving',
       metric: of('Leaving', 'Maximum'),
       periods: 10,
     },
     {
       id: 'DeadMember',
       problem: 'the member of a terminated instance has not been removed for 10 minutes',
-      heading: 'dead-member',
       metric: of('DeadMembers', 'Minimum'),
       periods: 10,
     },
     {
       id: 'SurplusMembers',
       problem: 'more members than the desired capacity for 30 minutes',
-      heading: 'surplus-members',
       metric: of('SurplusMembers', 'Minimum'),
       periods: 30,
     },
     {
       id: 'VersionSkew',
       problem: 'members have run different versions for 2 hours',
-      heading: 'version-skew',
       metric: of('VersionSkew', 'Minimum', 300),
       periods: 24,
     },
     {
       id: 'NoSpace',
       problem: 'writes are refused because a database has reached its quota (NOSPACE)',
-      heading: 'no-space',
       metric: of('NoSpaceAlarms', 'Maximum'),
       periods: 1,
     },
     {
       id: 'DataDiffers',
       problem: 'members hold different data',
-      heading: 'members-hold-different-data',
       metric: of('DifferingMembers', 'Maximum'),
       periods: 1,
     },
     {
       id: 'DatabaseNearQuota',
       problem: 'the database is at 80 % of its quota',
-      heading: 'database-near-quota',
       metric: calculate('Database, percent of its quota', '100 * size / quota', {
         size: of('DatabaseSize', 'Maximum'),
         quota: of('DatabaseQuota', 'Minimum'),
@@ -188,7 +174,6 @@ function rows({ cluster, members, auth }: Settings): readonly Row[] {
     {
       id: 'CertificatesNotRenewed',
       problem: `the certificates of a member have ${100 * lateShare} % of their lifetime left, although they are renewed at half`,
-      heading: 'certificates-not-renewed',
       // A threshold in seconds would rise with `certificateDays` before the agents can renew.
       metric: fillWhileAgentsReport(cluster, of('CertificateLifeLeftPercent', 'Minimum'), 100),
       is: 'below',
@@ -198,8 +183,7 @@ function rows({ cluster, members, auth }: Settings): readonly Row[] {
     {
       id: 'ClientCertificateEnds',
       problem:
-        'the newest certificate of a client ends soon or has ended; the contributors of this alarm name each one',
-      heading: clientEndsHeading,
+        'the newest certificate of a client expires soon or has expired; the contributors of this alarm name each one',
       metric: endingClientsMetric(cluster),
       periods: 1,
       missing: 'fine',
@@ -210,7 +194,6 @@ function rows({ cluster, members, auth }: Settings): readonly Row[] {
           {
             id: 'AuthNotEnforced',
             problem: 'the setting auth is true, but auth is off or the users are not applied',
-            heading: 'auth-not-enforced',
             metric: of('AuthNotEnforced', 'Maximum'),
             // A deployment that turns auth on can cause one such data point.
             periods: 2,
@@ -219,7 +202,6 @@ function rows({ cluster, members, auth }: Settings): readonly Row[] {
     {
       id: 'MemberCrashLooping',
       problem: `etcd exits repeatedly, or has crashed ${crashesThatAlarm} times in a day on all members together`,
-      heading: 'member-crash-looping',
       // Each agent reports once a minute, so the sum is that of the members.
       metric: calculate('etcd crashes repeatedly', `looping >= 1 OR crashes >= ${crashesThatAlarm}`, {
         looping: of('CrashLooping', 'Maximum'),
@@ -230,7 +212,6 @@ function rows({ cluster, members, auth }: Settings): readonly Row[] {
     {
       id: 'AgentRestarting',
       problem: `agents have restarted ${tooManyRestarts} times in 15 minutes, or one has crashed ${crashesThatAlarm} times in a day`,
-      heading: 'agent-restarting',
       metric: calculate(
         'Agents restart repeatedly',
         `restarts >= ${tooManyRestarts} OR crashes >= ${crashesThatAlarm}`,
@@ -242,15 +223,13 @@ function rows({ cluster, members, auth }: Settings): readonly Row[] {
     {
       id: 'ArchiveLate',
       problem: 'the archive lacks the writes of more than a minute',
-      heading: 'archive-late',
       metric: of('ArchiveBehind', 'Maximum'),
       threshold: 60,
       periods: 1,
     },
     {
       id: 'ArchiveGaps',
-      problem: `the archive has begun again ${repeatedGaps.count} times in ${repeatedGaps.withinMs / 60_000} minutes, so some times cannot be restored`,
-      heading: 'archive-has-gaps',
+      problem: `the archive has restarted after a gap ${repeatedGaps.count} times in ${repeatedGaps.withinMs / 60_000} minutes, so some times cannot be restored`,
       metric: of('ArchiveGaps', 'Maximum'),
       threshold: repeatedGaps.count,
       periods: 1,
@@ -258,20 +237,17 @@ function rows({ cluster, members, auth }: Settings): readonly Row[] {
     {
       id: 'ArchiveUnknown',
       problem: "no leader's agent has reported the archive's lag for 3 minutes, so it may lack writes",
-      heading: 'archive-late',
       ...whenZeroOrStopped(of('ArchiveBehind', 'SampleCount')),
     },
     {
       id: 'RestoreTestFailed',
       problem: 'the last restore test has failed',
-      heading: 'restore-test-failed',
       metric: of('RestoreTestFailed', 'Maximum'),
       periods: 1,
     },
     {
       id: 'RestoreUntested',
       problem: 'no restore test has restored a state of the last 36 hours',
-      heading: 'restore-test-overdue',
       metric: of('RestoreUntestedFor', 'Maximum'),
       threshold: untestedAfterSeconds,
       periods: 1,
@@ -279,14 +255,12 @@ function rows({ cluster, members, auth }: Settings): readonly Row[] {
     {
       id: 'BootstrapUnfinished',
       problem: 'the members have run for 15 minutes, and ClusterBootstrap has not finished',
-      heading: 'bootstrap-failed',
       metric: of('BootstrapUnfinished', 'Maximum'),
       periods: 15,
     },
     {
       id: 'LockHeldForHours',
       problem: 'the operation lock has been held for 4 hours',
-      heading: 'lock-held',
       metric: of('LockHeldFor', 'Maximum'),
       threshold: 4 * 3600,
       periods: 1,
@@ -294,21 +268,18 @@ function rows({ cluster, members, auth }: Settings): readonly Row[] {
     {
       id: 'DnsNotOurs',
       problem: 'a DNS name of the cluster has a record that the cluster did not create',
-      heading: 'dns-not-ours',
       metric: of('DnsNotOurs', 'Maximum'),
       periods: 5,
     },
     {
       id: 'DnsUnknown',
       problem: 'the DNS records could not be read or changed for 10 minutes',
-      heading: 'dns-unknown',
       metric: of('DnsUnknown', 'Minimum'),
       periods: 10,
     },
     {
       id: 'MetricsMissing',
       problem: 'fewer agents than members have reported metrics for 10 minutes',
-      heading: 'metrics-missing',
       // Each agent reports once a minute.
       metric: of('MemberHealthy', 'SampleCount'),
       is: 'below',

@@ -15,7 +15,6 @@ export function instanceAlarmRows(cluster: string): readonly Row[] {
     {
       id: 'MemoryLow',
       problem: 'an instance has used 90 % of its memory for 3 minutes',
-      heading: 'memory-low',
       metric: agentMetric(cluster, 'MemoryUsed', 'Maximum'),
       threshold: 90,
       periods: 3,
@@ -23,7 +22,6 @@ export function instanceAlarmRows(cluster: string): readonly Row[] {
     {
       id: 'DataVolumeLow',
       problem: 'a data volume has had less free space than its member needs for 5 minutes',
-      heading: 'data-volume-full',
       metric: agentMetric(cluster, 'DataVolumeSpare', 'Minimum'),
       is: 'below',
       threshold: 0,
@@ -33,7 +31,6 @@ export function instanceAlarmRows(cluster: string): readonly Row[] {
       id: 'RootVolumeLow',
       // Early, because SSM Agent fails on a full volume (aws/amazon-ssm-agent issues 90 and 225), and `status` with it.
       problem: 'a root volume has had less than 512 MiB free for 5 minutes',
-      heading: 'root-volume-full',
       metric: agentMetric(cluster, 'RootVolumeFree', 'Minimum'),
       is: 'below',
       threshold: 512 * mebibyte,
@@ -42,7 +39,6 @@ export function instanceAlarmRows(cluster: string): readonly Row[] {
     {
       id: 'DiskSlow',
       problem: "fsync of a member's disk has taken more than 128 ms (p99) for 5 minutes",
-      heading: 'slow-disk',
       metric: agentMetric(cluster, 'FsyncTime', 'Maximum'),
       threshold: endOfBucketFrom(128),
       periods: 5,
@@ -50,7 +46,6 @@ export function instanceAlarmRows(cluster: string): readonly Row[] {
     {
       id: 'CommitSlow',
       problem: "a commit of a member's database has taken more than 256 ms (p99) for 10 minutes",
-      heading: 'slow-disk',
       metric: agentMetric(cluster, 'CommitTime', 'Maximum'),
       threshold: endOfBucketFrom(256),
       periods: 10,
@@ -59,7 +54,6 @@ export function instanceAlarmRows(cluster: string): readonly Row[] {
       id: 'PeersSlow',
       // Regions may be 200 ms apart.
       problem: 'the round trip between two members has taken more than 409 ms (p99) for 10 minutes',
-      heading: 'slow-network',
       metric: fillWhileAgentsReport(cluster, agentMetric(cluster, 'PeerRoundTripTime', 'Maximum'), 0),
       threshold: endOfBucketFrom(409),
       periods: 10,

@@ -11,9 +11,8 @@ import { Duration, Stack, type StackProps } from 'aws-cdk-lib';
 import { Alarm, CfnAlarm, ComparisonOperator, Metric, TreatMissingData } from 'aws-cdk-lib/aws-cloudwatch';
 import { CfnHealthCheck } from 'aws-cdk-lib/aws-route53';
 import type { Construct } from 'constructs';
-import type { Heading } from '#model/reports/headings.ts';
 import { notifyTopic } from '../monitoring/alarms.ts';
-import { listFirstSteps } from '../monitoring/alarmText.ts';
+import { describeAlarm } from '../monitoring/alarmText.ts';
 import { agentMetric } from '../monitoring/metrics.ts';
 import { addWarmUp } from '../monitoring/missingData.ts';
 import type { Settings } from '../settings/settings.ts';
@@ -24,12 +23,11 @@ interface WatchStackProps extends StackProps {
   readonly topicArn: string;
 }
 
-const heading: Heading = 'home-region-silent';
 const getHeartbeatName = (cluster: string): string => `etcd-${cluster}-heartbeat`;
 
 export class WatchStack extends Stack {
   constructor(scope: Construct, id: string, { settings, homeRegion, topicArn, ...props }: WatchStackProps) {
-    const { cluster, runbookUrl } = settings;
+    const { cluster } = settings;
     super(scope, id, { ...props, stackName: id, description: `etcd cluster ${cluster}: alarm outside ${homeRegion}` });
     const check = new CfnHealthCheck(this, 'HomeRegion', {
       healthCheckConfig: {
@@ -51,11 +49,12 @@ export class WatchStack extends Stack {
       comparisonOperator: ComparisonOperator.LESS_THAN_THRESHOLD,
       treatMissingData: TreatMissingData.BREACHING,
       // Without the link to the dashboard, whose metrics are in the home region.
-      alarmDescription: [
-        `etcd ${cluster}: the home region ${homeRegion} reports no leader, or nothing (docs/runbook.md#${heading})`,
-        ...(runbookUrl === undefined ? [] : [`Runbook: ${runbookUrl}#${heading}`]),
-        ...listFirstSteps(cluster, homeRegion, heading),
-      ].join('\n\n'),
+      alarmDescription: describeAlarm(
+        settings,
+        homeRegion,
+        'HomeRegionSilent',
+        `the home region ${homeRegion} reports no leader, or nothing`,
+      ),
     });
     // The health check reports a failure until a new cluster has its first leader.
     addWarmUp(alarm, { endsWithData: false });

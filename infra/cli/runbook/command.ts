@@ -1,14 +1,13 @@
 /** `etcd-appliance runbook`: prints a section of docs/runbook.md, which has no public address. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { getHeading } from '#model/reports/codes.ts';
+import { codesOfAlarms, getHeading } from '#model/reports/codes.ts';
 import { faults } from '#model/reports/faults.ts';
 import { formatValue } from '../../../tasks/input/readers.ts';
 import { packageRoot } from '../../package/packaged.ts';
 import { type Invocation, jsonText, print, printing } from '../shared/invocation.ts';
 import { commandLine, refusal, valuesOf } from '../shared/options.ts';
 import { isForPerson } from '../shared/terminal.ts';
-import { readAlarmHeadings } from './alarms.ts';
 import { formatForTerminal } from './plainText.ts';
 import { findHeading, suggestHeadings } from './search.ts';
 
@@ -41,7 +40,7 @@ export function parse(args: readonly string[]): Invocation {
   const headings = new Map([
     ...[...sections.keys()].map((anchor) => [anchor, anchor] as const),
     ...Object.entries(faults).map(([name, { code }]) => [name, getHeading(code)] as const),
-    ...readAlarmHeadings(),
+    ...codesOfAlarms,
   ]);
   const heading = findHeading(typed, headings) ?? typed;
   const text = heading === '' ? parts.slice(0, 2).join('') : sections.get(heading);

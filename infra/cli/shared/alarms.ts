@@ -1,10 +1,12 @@
 /** Reads the alarms of a cluster from CloudWatch, for the status, the page and the selftest. */
+
 import {
   type CloudWatchClient,
   type MetricAlarm,
   paginateDescribeAlarms,
   type StateValue,
 } from '@aws-sdk/client-cloudwatch';
+import { codesOfAlarms } from '#model/reports/codes.ts';
 import { listed } from '../../../tasks/aws/pages.ts';
 import { stackNames } from '../../cdk/names.ts';
 import type { ClusterAlarm } from './clusterAlarm.ts';
@@ -26,10 +28,14 @@ export async function readAlarms(
 /** Returns null for any other alarm with the same prefix, such as one of the cluster `shop-eu` beside `shop`. */
 export function parseAlarm(alarm: MetricAlarm, cluster: string): ClusterAlarm | null {
   const { AlarmName: name = '', AlarmDescription = '', StateUpdatedTimestamp } = alarm;
-  const [, owner, problem = '', heading = ''] =
-    /^etcd (\S+): (.+) \(docs\/runbook\.md#([\w-]+)\)/.exec(AlarmDescription) ?? [];
-  if (owner !== cluster) return null;
   // The stack, the logical id with the CDK's hash, and a random suffix.
-  const id = /-(\w+)[0-9A-F]{8}-\w+$/.exec(name)?.[1] ?? name;
+  const id = /-(\w+)[0-9A-F]{8}-\w+$/.exec(name)?.[1];
+  // The name of a stack does not tell the cluster from its region.
+  const label = `etcd ${cluster}: `;
+  if (id === undefined || !AlarmDescription.startsWith(label)) return null;
+  const heading = codesOfAlarms.get(id) ?? '';
+  // An alarm of another release keeps its link.
+  const [summary = ''] = AlarmDescription.slice(label.length).split('\n');
+  const problem = summary.replace(` (docs/runbook.md#${heading})`, '');
   return { id, name, problem, heading, since: StateUpdatedTimestamp?.toISOString() ?? '' };
 }

@@ -1,8 +1,8 @@
 /** `etcd-appliance status`: shows the state and the problems of a cluster on AWS or on this machine. */
 
+import type { WayOut } from '#model/reports/wayOut.ts';
 import { listBrokenLinks } from '../../../tasks/cluster/decide/brokenLinks.ts';
-import { formatCommand, inCommandWords, type Typed } from '../operations/advice.ts';
-import { listHaltLines } from '../operations/waysOut.ts';
+import { formatCommand, type Typed } from '../operations/advice.ts';
 import {
   accountOf,
   type ClusterLocation,
@@ -64,7 +64,8 @@ async function showRegion(outputs: Outputs, isHomeSilent: boolean, { json, verbo
   const ofRegion = judgeRegion(await (await import('./read/readRegion.ts')).readRegion(outputs));
   const judged = isHomeSilent ? withSilentHome(ofRegion) : ofRegion;
   const exitCode = judged.ok ? 0 : 1;
-  if (json) return print(jsonText(judged), exitCode);
+  const problems = judged.problems.map((problem) => ({ ...problem, code: problem.heading, ways: [] }));
+  if (json) return print(jsonText({ ...judged, problems }), exitCode);
   return printOutcome(outcomeText(describeRegion(judged)), regionOutcome(judged, verbose), exitCode);
 }
 
@@ -76,25 +77,24 @@ function withSilentHome(judged: RegionStatus): RegionStatus {
 async function status(of: ClusterLocation, outputs: Outputs, { json, verbose }: Format): Promise<number> {
   const { unlikelyPrefixes = [], ...facts } = await (await import('./read/readStatus.ts')).readStatus(outputs);
   for (const warning of unlikelyPrefixes) say(`Warning: ${warning}`);
-  const typed: Typed = (...words) => commandFor(of, ...words);
-  const found = problemsOf(facts);
-  // A pipe gets the other problems in the words of the console.
-  const problems = found.map((problem) =>
-    problem.heading === 'upgrade-halted' ? { ...problem, text: inCommandWords(problem.text, null, typed) } : problem,
-  );
+  // A way out can name another region.
+  const typed: Typed = (...words) =>
+    commandFor('stack' in of && words.includes('--region') ? { ...of, region: null } : of, ...words);
+  const problems = problemsOf(facts);
   const ok = problems.length === 0;
-  const warnings = warningsOf(facts);
-  const waysOut = findWaysOut(facts).map((way) => ({
-    ...way,
-    command: formatCommand(way, typed, facts.halted?.haltedInput),
-  }));
+  if (!json)
+    return printOutcome(statusText(facts, problems, typed), statusOutcome(facts, problems, typed, verbose), ok ? 0 : 1);
+  const withCommands = (ways: readonly WayOut[] = []) =>
+    ways.map((way) => ({ ...way, command: formatCommand(way, typed, { input: facts.halted?.haltedInput ?? {} }) }));
   const judged = {
-    verdict: verdictOf(facts, found),
+    ok,
+    problems: problems.map((problem) => ({ ...problem, code: problem.heading, ways: withCommands(problem.ways) })),
+    warnings: warningsOf(facts).map((warning) => ({ ...warning, ways: withCommands(warning.ways) })),
+    waysOut: withCommands(findWaysOut(facts)),
+    verdict: verdictOf(facts, problems),
     ...describeService(facts),
     brokenLinks: listBrokenLinks(facts.group.instances),
     survives: judgeSurvival(facts),
   };
-  if (json) return print(jsonText({ ok, problems, warnings, waysOut, ...judged, ...facts }), ok ? 0 : 1);
-  const outcome = statusOutcome(facts, found, typed, verbose);
-  return printOutcome(statusText(facts, problems, listHaltLines(facts, typed)), outcome, ok ? 0 : 1);
+  return print(jsonText({ ...judged, ...facts }), ok ? 0 : 1);
 }

@@ -9,6 +9,8 @@ import type { DormantRecord } from '#model/record/dormant.ts';
 import type { MaintenanceRecord, Stop } from '#model/record/maintenanceRecord.ts';
 import type { ScopedPause } from '#model/record/pause.ts';
 import type { BootstrapRecord, LockRecord, RegionChangeRecord, UpgradeRecord } from '#model/record/record.ts';
+import { getPage, type WarningCode } from '#model/reports/codes.ts';
+import { type Finding, toFinding, type Wording } from '#model/reports/findings.ts';
 import type { Problem } from '#model/reports/problems.ts';
 import type { CertifiedClient } from '#model/security/clientCertificates.ts';
 import type { TakenBack } from '#model/security/takenBack.ts';
@@ -107,7 +109,7 @@ export interface StatusFacts {
   readonly unrestorable?: readonly UnrestorablePeriod[];
   /** What the item `auth` says about etcd's users. Without the setting `auth`, only its suspended rights. */
   readonly userTrust?: UserTrust;
-  /** The alarms of CloudWatch that are on, and the regions in which they could not be read. */
+  /** The alarms of CloudWatch that fire, and the regions in which they could not be read. */
   readonly alarms?: {
     readonly on: readonly ClusterAlarm[];
     readonly unread: readonly { readonly region: string; readonly reason: string }[];
@@ -168,10 +170,15 @@ export interface UserTrust {
   readonly nearLimits?: readonly string[];
 }
 
-export interface Warning {
-  readonly text: string;
+export interface Warning extends Finding {
+  readonly code: WarningCode;
   /** Path and anchor in the manual. */
   readonly page: string;
+}
+
+export function toWarning(code: WarningCode, wording: Wording): Warning {
+  const { text, member, ways } = toFinding(wording);
+  return { code, text, page: getPage(code), ...(member && { member }), ...(ways && { ways }) };
 }
 
 export interface DnsStatus {
@@ -184,6 +191,8 @@ export interface DnsStatus {
   readonly endpoints?: readonly EndpointStatus[];
   /** A sentence for each of them that has an operator's record. */
   readonly taken?: readonly string[];
+  /** Whether clients can also use a load balancer, or the names of an adopted cluster. */
+  readonly hasOtherNames?: boolean;
 }
 
 export interface EndpointStatus {

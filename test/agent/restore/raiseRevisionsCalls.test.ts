@@ -47,7 +47,7 @@ test.each([
 
 test('a database that lacks a write is rejected and stays unchanged', async () => {
   const { database, raise } = setUp();
-  await expect(raise(100, 41)).rejects.toThrow('the database ends at revision 40, and the log at 41');
+  await expect(raise(100, 41)).rejects.toThrow('the database ends at revision 40, and the WAL at 41');
   expect(readFileSync(database)).toEqual(content);
 });
 

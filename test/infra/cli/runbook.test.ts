@@ -2,7 +2,7 @@
 import { globSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import { headings } from '#model/reports/headings.ts';
+import { codes } from '#model/reports/codes.ts';
 import { parseCommandLine } from '../../../infra/cli/commands.ts';
 import { expectSoft } from '../../jest/expectations.ts';
 import { anchorsIn, codeLinesIn, inlineCodeIn, project, textOf } from '../../pages.ts';
@@ -21,6 +21,7 @@ const ofAlarms = new Set(headingsIn(alarmRows.join('\n') + textOf('docs/monitori
 
 test('it prints the steps for every heading that an alarm or a message names', async () => {
   const sources = globSync('{agent,infra,tasks,workflows}/**/*.{ts,tsx}', { cwd: project }).map(textOf).join('\n');
+  const headings = [...codes].flatMap(([code, { heading = code, page }]) => (page ? [] : heading));
   const named = new Set([...ofAlarms, ...headings, ...headingsIn(sources)]);
   expect(named.size).toBeGreaterThan(100);
   for (const heading of named) {

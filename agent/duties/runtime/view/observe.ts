@@ -1,5 +1,6 @@
 /** Queries etcd for the state of this member. */
 
+import { isTimeout } from '#model/reports/latency.ts';
 import { parseQuotaBytes } from '#model/reports/metrics.ts';
 import { getReasonCode, type ReasonCode } from '#model/reports/reasons.ts';
 import type { HealthExpectation, ObservedStatus } from '#model/rules/health.ts';
@@ -73,7 +74,13 @@ export async function observe(
     transport.refusesTls().catch(fallBackTo(true)),
     newClient.probe(identity.instanceId).then(
       () => ({ ok: true }) as const,
-      (error: Error) => ({ ok: false, error: describeError(error), code: classifyFailure(error) }) as const,
+      (error: Error) =>
+        ({
+          ok: false,
+          error: describeError(error),
+          code: classifyFailure(error),
+          isTimeout: isTimeout(error),
+        }) as const,
     ),
   ]);
   const raftStatus = reported instanceof Error ? null : reported;
@@ -105,7 +112,8 @@ export async function observe(
 function classifyFailure(error: Error): ReasonCode {
   if (getReasonCode(error) === 'authRejected') return 'authRejected';
   // The words of Node and OpenSSL, which have many codes for a failed handshake.
-  return /certificate|handshake|SSL|TLS/i.test(error.message) ? 'tlsFailed' : 'requestFailed';
+  const { message } = (error.cause ?? error) as Error;
+  return /certificate|handshake|SSL|TLS/i.test(message) ? 'tlsFailed' : 'requestFailed';
 }
 
 async function readOffersHttp2(address: string): Promise<boolean | null> {

@@ -19,6 +19,6 @@ export function summarizeAlarms(
   const gaps = unread.map(({ region, reason }) => `not known in ${region} (${reason})`);
   const firing = (gate?.firing ?? []).map((alarm) => `"${parseAlarmName(alarm)}" of upgradeAlarms`);
   return (
-    [...on.map(({ id }) => id), ...firing, ...gaps, ...(gate?.unknown ? [gate.unknown] : [])].join(', ') || 'none is on'
+    [...on.map(({ id }) => id), ...firing, ...gaps, ...(gate?.unknown ? [gate.unknown] : [])].join(', ') || 'none fires'
   );
 }

@@ -64,7 +64,7 @@ function describeRole({ voter, instance }: Row): string {
 }
 
 function describeHealth({ voter, instance, isCutOff }: Row): string {
-  if (isCutOff) return 'cut off';
+  if (isCutOff) return 'partitioned';
   if (instance === undefined) return voter?.state ?? '-';
   if (instance.isTerminated) return 'terminated';
   if (isStopped(instance)) return instance.state ?? '';

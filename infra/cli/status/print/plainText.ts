@@ -3,6 +3,7 @@
 import { describeCopyCheck } from '#model/data/backups.ts';
 import type { UpgradeRecord } from '#model/record/record.ts';
 import { conditionText, isTelling } from '#model/reports/diagnosisText.ts';
+import type { Finding } from '#model/reports/findings.ts';
 import { phaseText, verdictText } from '#model/reports/phase.ts';
 import type { Problem } from '#model/reports/problems.ts';
 import { getAlarmName, listHealthReasons } from '#model/reports/reasons.ts';
@@ -11,9 +12,12 @@ import { stopText } from '../../../../tasks/maintenance/decide/stops.ts';
 import { nextWindow } from '../../../../tasks/maintenance/decide/window.ts';
 import { fixesAfter } from '../../../cdk/members/revisions.ts';
 import { dryRunPrefix } from '../../executions/names.ts';
+import { listWayLines, type Typed } from '../../operations/advice.ts';
 import { waysOutLines } from '../../operations/text.ts';
+import { listHaltLines } from '../../operations/waysOut.ts';
 import { paragraphs } from '../../shared/form.ts';
-import { archiveState, bytesText, countText, durationText, table } from '../../shared/text.ts';
+import { commandLine } from '../../shared/options.ts';
+import { archiveState, bytesText, countText, durationText, shellWords, table } from '../../shared/text.ts';
 import { type EndpointStatus, type ExecutionFacts, type InstanceFacts, isUnread, type StatusFacts } from '../facts.ts';
 import { clientLines } from '../problems/clientCertificates.ts';
 import { differences } from '../problems/dnsRecords.ts';
@@ -26,16 +30,21 @@ import { describeAlarmsOn, summarizeAlarms } from './alarms.ts';
 
 const notKnown = 'not known';
 
-/** @param wayLines as listWayLines */
-export function statusText(facts: StatusFacts, problems: readonly Problem[], wayLines: readonly string[] = []): string {
+const withoutLocation: Typed = (command, ...options) => `${commandLine(command)} ${shellWords(options)}`.trimEnd();
+
+export function statusText(facts: StatusFacts, problems: readonly Problem[], typed = withoutLocation): string {
   const { group } = facts;
   const verdict = verdictOf(facts, problems);
   const rows = group.instances.map(cellsOf);
   const terminated = group.instances.flatMap(({ instanceId, isTerminated }) => (isTerminated ? instanceId : []));
+  const alarms = describeAlarmsOn(facts);
+  const wayLines = listHaltLines(facts, typed);
   return [
-    ...(problems.length === 0 ? ['No problems found.'] : problems.flatMap(problemLines)),
-    ...describeAlarmsOn(facts).flatMap(({ text, heading }) => [`Alarm: ${text}`, `  docs/runbook.md#${heading}`]),
-    ...warningsOf(facts).flatMap(({ text, page }) => [`Warning: ${text}`, `  ${page}`]),
+    // The most urgent problem is the first line of the output.
+    ...problems.flatMap((one) => [one.text, `  docs/runbook.md#${one.heading}`, ...listWaysOf(one, facts, typed)]),
+    ...(problems.length + alarms.length === 0 ? ['No problems found.'] : []),
+    ...alarms.flatMap(({ text, heading }) => [`Alarm: ${text}`, `  docs/runbook.md#${heading}`]),
+    ...warningsOf(facts).flatMap((one) => [`Warning: ${one.text}`, `  ${one.page}`, ...listWaysOf(one, facts, typed)]),
     '',
     titleLine(facts),
     '',
@@ -55,9 +64,15 @@ export function statusText(facts: StatusFacts, problems: readonly Problem[], way
   ].join('\n');
 }
 
+export function listWaysOf({ ways = [] }: Finding, { halted }: StatusFacts, typed: Typed): readonly string[] {
+  return listWayLines(ways, typed, { input: halted?.haltedInput ?? {} });
+}
+
 function describeResult(facts: StatusFacts, problems: readonly Problem[]): string {
   const warnings = warningsOf(facts);
-  const found = problems.length === 0 ? 'no problem' : countText(problems.length, 'problem');
+  const { length: firing } = describeAlarmsOn(facts);
+  const withoutProblem = firing === 0 ? 'no problem' : countText(firing, 'alarm');
+  const found = problems.length === 0 ? withoutProblem : countText(problems.length, 'problem');
   return `Found ${found}${warnings.length === 0 ? '' : ` and ${countText(warnings.length, 'warning')}`} in cluster ${facts.cluster}.`;
 }
 
@@ -105,7 +120,7 @@ export function summaryRows(facts: StatusFacts): readonly SummaryRow[] {
     ['', restoreTest?.copy && describeCopyCheck(restoreTest.copy)],
     ['Auth', describeAuth(facts)],
     ['Alarms', alarms && summarizeAlarms(alarms, facts.upgradeAlarms)],
-    ['Suspended', suspended.length === 0 ? 'no process of the group' : suspended.join(', ')],
+    ['Suspended', suspended.length === 0 ? 'no process of the Auto Scaling group' : suspended.join(', ')],
   ]);
 }
 
@@ -130,11 +145,6 @@ export function detailLines(facts: StatusFacts): readonly string[] {
 
 function formatExecutionRow({ startedAt, status, machine, name, isDryRun }: ExecutionFacts): readonly string[] {
   return [startedAt, status, machine, isDryRun && !name.startsWith(dryRunPrefix) ? `${name} (dry run)` : name];
-}
-
-/** The most urgent problem is the first line of the output. */
-function problemLines({ text, heading }: Problem): readonly string[] {
-  return [text, `  docs/runbook.md#${heading}`];
 }
 
 /** In the order of the columns in a pipe. */
@@ -195,7 +205,7 @@ function ownReasons({ health }: Description): readonly string[] {
 }
 
 function foreignLine({ id, name, healthy }: Description['foreignMembers'][number]): string {
-  return `  ${name || id}: not in this group, ${healthy ? 'healthy' : 'not healthy'}`;
+  return `  ${name || id}: unmanaged member, ${healthy ? 'healthy' : 'not healthy'}`;
 }
 
 function archiveText(instances: readonly InstanceFacts[]): string {

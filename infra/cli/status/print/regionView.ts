@@ -28,7 +28,7 @@ export function describeRegion(status: RegionStatus, withMembers = (lines: reado
       ]),
       problems.length === 0 ? [] : ['Problems', ...problems.flatMap(({ text }) => wrapped('  - ', text))],
     ),
-    result: describeVerdict(status),
+    result: describeVerdict(status).join(': '),
   };
 }
 
@@ -54,9 +54,9 @@ function describeExpiry({ certificatesExpireAt, at, region, homeRegion }: Region
   return [`Among the members in ${region}, the first ${when}. Only the signer in ${homeRegion} can renew them.`];
 }
 
-function describeVerdict({ serves, cluster, region }: RegionStatus): string {
-  if (serves === null) return `Unknown: the agents in ${region} do not show whether cluster ${cluster} serves.`;
+export function describeVerdict({ serves, cluster, region }: RegionStatus): readonly [word: string, text: string] {
+  if (serves === null) return ['Unknown', `the agents in ${region} do not show whether cluster ${cluster} serves.`];
   return serves
-    ? `Serving: cluster ${cluster} has a quorum, and answers in ${region}.`
-    : `Not serving: no member of cluster ${cluster} in ${region} has a leader.`;
+    ? ['Serving', `cluster ${cluster} has a quorum, and answers in ${region}.`]
+    : ['Not serving', `no member of cluster ${cluster} in ${region} has a leader.`];
 }

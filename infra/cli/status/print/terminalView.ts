@@ -1,9 +1,11 @@
 /** The status on a terminal. The problems and the verdict stand at the end, where they stay in sight. */
 
+import { getTitle } from '#model/reports/codes.ts';
+import type { Finding } from '#model/reports/findings.ts';
 import type { Problem } from '#model/reports/problems.ts';
 import { isStopped } from '../../../../tasks/cluster/decide/clusterPicture.ts';
 import { dryRunPrefix } from '../../executions/names.ts';
-import { inCommandWords, type Typed } from '../../operations/advice.ts';
+import { formatCommand, type Typed } from '../../operations/advice.ts';
 import { waysOutLines } from '../../operations/text.ts';
 import { listHaltLines } from '../../operations/waysOut.ts';
 import { paint, type Style } from '../../shared/colour.ts';
@@ -11,12 +13,10 @@ import { type Outcome, paragraphs, sentence, wrapped } from '../../shared/form.t
 import { commandLine } from '../../shared/options.ts';
 import { table } from '../../shared/text.ts';
 import type { InstanceFacts, StatusFacts } from '../facts.ts';
-import { describeHalt } from '../problems/haltedOperation.ts';
-import { describeRegionProblems } from '../problems/lostRegions.ts';
+import { findWaysOut } from '../problems/haltedOperation.ts';
 import { describeService } from '../verdict/clientService.ts';
 import type { RegionStatus } from '../verdict/regionStatus.ts';
 import { verdictOf } from '../verdict/summarizeStatus.ts';
-import { titleOfProblem, titleOfWarning } from '../verdict/titles.ts';
 import type { Verdict } from '../verdict/verdict.ts';
 import { warningsOf } from '../warnings/findWarnings.ts';
 import { describeAlarmsOn } from './alarms.ts';
@@ -26,6 +26,7 @@ import {
   detailLines,
   endpointLines,
   labelWidth,
+  listWaysOf,
   maintenanceLines,
   memberRemarks,
   rotationLines,
@@ -33,7 +34,7 @@ import {
   summaryRows,
   titleLine,
 } from './plainText.ts';
-import { describeRegion } from './regionView.ts';
+import { describeRegion, describeVerdict } from './regionView.ts';
 
 const verdictStyles: Readonly<Record<Verdict['level'], Style>> = {
   healthy: 'green',
@@ -56,8 +57,8 @@ export function statusOutcome(
   const quiet = withoutNoise(facts, isVerbose);
   const details = paragraphs(
     // Time can run out for this one, so it is also the first line.
-    problems.flatMap(({ text, heading }) =>
-      heading === 'quorum-needs-instances' ? inCommandWords(text, null, typed) : [],
+    problems.flatMap((one) =>
+      one.heading === 'quorum-needs-instances' ? [one.text, ...listWaysOf(one, facts, typed)] : [],
     ),
     [titleLine(facts)],
     [
@@ -78,9 +79,10 @@ export function statusOutcome(
 /** The status of one region, without the home. */
 export function regionOutcome(status: RegionStatus, isVerbose = false): Outcome {
   const members = memberTable(describeService(status).voters, status.instances, status.region);
-  const { details = [], result } = describeRegion(status, (ofRegion) => paragraphs(members, isVerbose ? ofRegion : []));
+  const { details = [] } = describeRegion(status, (ofRegion) => paragraphs(members, isVerbose ? ofRegion : []));
   const style = status.serves === false ? 'red' : status.ok ? 'green' : 'yellow';
-  return { details: details.map(withoutMilliseconds), result: result.replace(/^[^:]+/, (word) => paint(style, word)) };
+  const [word, text] = describeVerdict(status);
+  return { details: details.map(withoutMilliseconds), result: `${paint(style, word)}: ${text}` };
 }
 
 /** Leaves the value of an option, a field of JSON and a key in the bucket as they are: there, each digit counts. */
@@ -102,23 +104,24 @@ function overdueLines(facts: StatusFacts): readonly string[] {
 }
 
 function findingLines(facts: StatusFacts, problems: readonly Problem[], typed: Typed): readonly string[] {
-  const item = (prefix: string, title: string, text: string, help: string): readonly string[] => {
+  const lastCommands = findWaysOut(facts).map((way) => formatCommand(way, typed));
+  const item = (prefix: string, title: string, finding: Finding, help: string): readonly string[] => {
     const indent = ' '.repeat(prefix.length);
-    return [`${prefix}${title}`, ...wrapped(indent, sentence(inCommandWords(text, null, typed))), `${indent}${help}`];
+    // The ways out of a halt stand once, at the end.
+    const isListed = finding.ways?.every((way) => lastCommands.includes(formatCommand(way, typed)));
+    const ways = isListed ? [] : listWaysOf(finding, facts, typed).map((line) => indent.slice(2) + line);
+    return [`${prefix}${title}`, ...wrapped(indent, sentence(finding.text)), ...ways, `${indent}${help}`];
   };
   const section = (heading: string, lines: readonly string[]) =>
     lines.length === 0 ? [] : [paint('bold', heading), ...lines];
   const runbook = (heading: string): string => `${commandLine('runbook')} ${heading}`;
-  const withWays = [...(facts.holderEnded ? [describeHalt(facts)] : []), ...describeRegionProblems(facts)];
-  const withoutWays = (text: string): string =>
-    withWays.find(({ problem }) => problem.text === text)?.shortText ?? text;
   return paragraphs(
     section(
       'Warnings',
-      warningsOf(facts).flatMap((one) => item('  - ', paint('yellow', titleOfWarning(one)), one.text, one.page)),
+      warningsOf(facts).flatMap((one) => item('  - ', paint('yellow', getTitle(one.code)), one, one.page)),
     ),
     section(
-      'Alarms that are on. They end some minutes after their cause',
+      'Alarms that fire. They clear some minutes after their cause',
       describeAlarmsOn(facts).flatMap(({ text, heading }) => [
         ...wrapped('  - ', sentence(text)),
         `    ${runbook(heading)}`,
@@ -127,7 +130,7 @@ function findingLines(facts: StatusFacts, problems: readonly Problem[], typed: T
     section(
       'Problems, the most urgent first',
       problems.flatMap((one, at) =>
-        item(`  ${at + 1}. `, paint('red', titleOfProblem(one)), withoutWays(one.text), runbook(one.heading)),
+        item(`  ${at + 1}. `, paint('red', getTitle(one.heading)), one, runbook(one.heading)),
       ),
     ),
   );

@@ -17,9 +17,9 @@ export function problemsOfAgents(descriptions: readonly Description[]): readonly
 /** Returns each reported problem once. */
 export function reportedBy(descriptions: readonly Description[], recovery: RecoveryVerdict): readonly Problem[] {
   // An agent that is cut off from the others has an outdated member list.
-  const reported = once(
-    descriptions.flatMap(({ instanceId, problems }) => problems.map((problem) => ({ instanceId, ...problem }))),
-  ).filter(({ heading }) => heading !== 'quorum-permanently-lost' || mayAdviseRecovery(recovery));
+  const reported = mergeProblems(descriptions.flatMap(({ problems }) => problems)).filter(
+    ({ heading }) => heading !== 'quorum-permanently-lost' || mayAdviseRecovery(recovery),
+  );
   const rejected = findLockOut(descriptions);
   return [...(rejected === null ? [] : [rejected]), ...ofLargeLogs(descriptions, recovery), ...reported];
 }
@@ -34,21 +34,19 @@ export function withRestoreTest(reported: readonly Problem[], test?: RestoreTest
   return [...others, ...listFailedTestProblems(test)];
 }
 
-/** Combines problems: if several members have the same fault, one text contains all of them and the earliest time. */
-export function once(found: readonly Found[]): Problem[] {
-  // Several agents may report the same text about one member.
-  const different = found.filter(({ text }, index) => found.findIndex((one) => one.text === text) === index);
-  const faultOf = ({ instanceId, text }: Found) => text.replaceAll(instanceId, '').replaceAll(isoTime, '');
-  return [...Map.groupBy(different, faultOf).values()].map((same) => {
-    const [{ instanceId, text, heading }] = same.toSorted((a, b) => timesIn(a).localeCompare(timesIn(b))) as [Found];
-    const instances = same.map((one) => one.instanceId).join(', ');
-    return { text: text.replaceAll(instanceId, instances), heading };
+/**
+ * Merges the same problem of several members into the earliest one. A problem without a member, such as each one of an
+ * agent of 2.0, only loses its exact duplicates.
+ */
+export function mergeProblems(problems: readonly Problem[]): Problem[] {
+  const kinds = Map.groupBy(problems, (problem) => {
+    const { heading, code, cause, member } = problem;
+    return JSON.stringify(member === undefined ? problem : [heading, code, cause]);
   });
-}
-
-export type Found = Problem & { readonly instanceId: string };
-const isoTime = /\d{4}-\d\d-\d\dT[\d:.]+Z/g;
-
-function timesIn({ text }: Problem): string {
-  return text.match(isoTime)?.join() ?? '';
+  return [...kinds.values()].map((same) => {
+    const [first] = same.toSorted((a, b) => (a.since ?? '').localeCompare(b.since ?? '')) as [Problem];
+    const otherMembers = same.flatMap(({ member }) => (member === first.member ? [] : (member ?? [])));
+    if (otherMembers.length === 0) return first;
+    return { ...first, text: `${first.text}. Also affected: ${otherMembers.join(', ')}`, otherMembers };
+  });
 }

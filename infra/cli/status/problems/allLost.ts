@@ -11,6 +11,6 @@ export function ofAllLost(facts: StatusFacts): Problem[] {
   const remaining = group.instances.filter(({ isTerminated }) => !isTerminated);
   if (remaining.length === 0 || !remaining.every(({ agent }) => waitsToJoin(agent))) return [];
   const waiting = remaining.map(({ instanceId }) => instanceId).join(', ');
-  const text = `all members are lost: the group has only instances without data (${waiting}), and they wait for you`;
+  const text = `all members are lost: the Auto Scaling group has only instances without data (${waiting}), and they wait for a recovery`;
   return [{ text, heading: 'all-members-lost' }];
 }

@@ -1,5 +1,7 @@
 /** Tells a cluster that does not serve from one that its agents cannot observe. Pure. */
+
 import type { Problem } from '#model/reports/problems.ts';
+import { toRun } from '#model/reports/wayOut.ts';
 import type { Assessment } from '#model/rules/assessment.ts';
 import type { Description } from '../../../../agent/protocol.ts';
 import { isBlind, lacksLeader } from '../../../../tasks/cluster/decide/clusterPicture.ts';
@@ -14,8 +16,9 @@ export function ofBlindAgents({ instances }: GroupFacts, { serves }: Assessment)
   const blind = instances.flatMap(({ agent }) => (agent !== null && isBlind(agent) ? [agent] : []));
   if (blind.length === 0 || serves === 'no') return [];
   const names = blind.map(({ instanceId }) => instanceId).join(', ');
-  const text = `etcd runs on ${names}, but does not answer the agents there: it is not known whether the cluster serves its clients. Check it with etcdctl endpoint health`;
-  return [{ text, heading: 'etcd-not-observed' }, notArchived('no agent sees a leader')];
+  const text = `etcd runs on ${names}, but does not answer the agents there: it is not known whether the cluster serves its clients`;
+  const ways = [toRun('check that from a client', 'etcdctl', 'endpoint', 'health')];
+  return [{ text, heading: 'etcd-not-observed', ways }, notArchived('no agent sees a leader')];
 }
 
 /** Only the leader's agent writes the archive, and only while its etcd reports that it leads. */

@@ -1,7 +1,7 @@
 /** Reports the broken links between members, and keeps the members at their ends from being called sick. Pure. */
 import type { Problem } from '#model/reports/problems.ts';
 import { describeBrokenLinks, listCutOffMembers } from '../../../../tasks/cluster/decide/brokenLinks.ts';
-import type { GroupFacts, StatusFacts, Warning } from '../facts.ts';
+import { type GroupFacts, type StatusFacts, toWarning, type Warning } from '../facts.ts';
 
 export function findLinkProblems({ instances }: GroupFacts): readonly Problem[] {
   return describeBrokenLinks(instances).problems;
@@ -9,7 +9,7 @@ export function findLinkProblems({ instances }: GroupFacts): readonly Problem[] 
 
 export function warnOfLinks({ group }: StatusFacts): readonly Warning[] {
   const { warnings } = describeBrokenLinks(group.instances);
-  return warnings.map(({ text, heading }) => ({ text, page: `docs/runbook.md#${heading}` }));
+  return warnings.map((link) => toWarning(link.heading, link));
 }
 
 /** Leaves out the members that fail their health checks only because of a link. Their replacement would fail too. */

@@ -1,12 +1,13 @@
 /** Advises the return from a patch release on which members crash. Unlike a recovery, it keeps every write. Pure. */
 
 import type { Problem } from '#model/reports/problems.ts';
-import { formatWays, type WayOut } from '#model/reports/wayOut.ts';
+import { ownProgram, toRun, type WayOut } from '#model/reports/wayOut.ts';
 import { buildWaitForRegions, listRecoveryWithout } from '../../../../tasks/advice/decide/waysWithoutRegion.ts';
 import { assessCluster } from '../../../../tasks/cluster/decide/clusterPicture.ts';
 import { listReports } from '../../../../tasks/cluster/decide/instanceFacts.ts';
 import { buildReturn, type CrashingPatch, findSuspectedPatch } from '../../../../tasks/upgrade/decide/revival.ts';
 import type { StatusFacts } from '../facts.ts';
+import { buildStop } from './stopHolder.ts';
 
 export function findPatchInStatus(facts: StatusFacts): CrashingPatch | null {
   return findSuspectedPatch(facts.upgrade, listReports(facts), facts.group.desired, Date.parse(facts.at));
@@ -40,18 +41,16 @@ export function withWayBack(problems: readonly Problem[], facts: StatusFacts): r
   const sentences = [
     `etcd ${patch.to}, which an upgrade has installed, exits repeatedly on ${patch.members.join(', ')}`,
     ...(facts.silence ? [`An upgrade can return to etcd ${patch.from} only once all regions answer`] : []),
-    ...(ways.some(({ machine }) => machine !== null) ? adviseOnLock(facts) : []),
-    formatWays(ways),
   ];
-  return [{ text: sentences.join('. '), heading: 'member-crash-looping' }, ...problems];
+  const first = ways.some(({ machine }) => machine !== null) ? listStepsToFreeLock(facts) : [];
+  return [{ text: sentences.join('. '), heading: 'member-crash-looping', ways: [...first, ...ways] }, ...problems];
 }
 
 /** RollingUpgrade takes over only the lock of an upgrade that has ended. */
-function adviseOnLock({ lock, holderEnded }: StatusFacts): readonly string[] {
+function listStepsToFreeLock({ lock, holderEnded }: StatusFacts): readonly WayOut[] {
   if (lock?.holder === undefined) return [];
-  const steps = [
-    ...(holderEnded ? [] : [`stop the execution ${lock.holder}`]),
-    ...(lock.purpose === 'RollingUpgrade' ? [] : ["free the lock with 'unlock'"]),
+  return [
+    ...(holderEnded ? [] : [buildStop(`stop ${lock.purpose} first`, lock)]),
+    ...(lock.purpose === 'RollingUpgrade' ? [] : [toRun('free the lock for the next step', ownProgram, 'unlock')]),
   ];
-  return steps.length === 0 ? [] : [`First ${steps.join(', and ')}`];
 }

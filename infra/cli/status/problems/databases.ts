@@ -3,7 +3,7 @@ import { describeOversize, isFilledByData, isNearQuota, judgeOversize } from '#m
 import type { DatabaseSize } from '#model/reports/metrics.ts';
 import type { Problem } from '#model/reports/problems.ts';
 import type { Description } from '../../../../agent/protocol.ts';
-import type { StatusFacts, Warning } from '../facts.ts';
+import { type StatusFacts, toWarning, type Warning } from '../facts.ts';
 
 /** A member that does not serve can lack data. */
 function listCurrentDatabases(agents: readonly Description[]): readonly DatabaseSize[] {
@@ -44,7 +44,9 @@ export function describeFullDatabase(agents: readonly Description[]): string {
 }
 
 export function warnOfOversize({ group }: StatusFacts): readonly Warning[] {
-  return group.instances.flatMap(({ agent }) =>
-    agent?.sizeWarning === undefined ? [] : { text: agent.sizeWarning, page: 'docs/runbook.md#member-too-large' },
+  return group.instances.flatMap(({ instanceId, agent }) =>
+    agent?.sizeWarning === undefined
+      ? []
+      : toWarning('member-too-large', { text: agent.sizeWarning, member: instanceId }),
   );
 }

@@ -10,7 +10,14 @@ import { regionOfZone } from '#model/rules/regions.ts';
 import { listTooSlowForNames } from '#model/rules/shedding.ts';
 import { securePort } from '#model/security/transport.ts';
 import type { Description } from '../../../../agent/protocol.ts';
-import type { DnsStatus, EndpointStatus, InstanceFacts, StatusFacts, Warning } from '../facts.ts';
+import {
+  type DnsStatus,
+  type EndpointStatus,
+  type InstanceFacts,
+  type StatusFacts,
+  toWarning,
+  type Warning,
+} from '../facts.ts';
 
 export type ZoneFacts = Pick<
   DnsFacts,
@@ -125,7 +132,7 @@ export function dnsProblems({ verdict, reason, taken = [] }: DnsStatus, isOperat
 export function warnOfStrandedNames({ group }: StatusFacts): readonly Warning[] {
   const targets = group.instances.flatMap(({ agent }) => agent?.dns?.targets ?? []);
   const stranded = targets.filter(({ isStranded }) => isStranded);
-  return describeStaleTargets(stranded).map((text) => ({ text, page: 'docs/runbook.md#dns-not-ours' }));
+  return describeStaleTargets(stranded).map((text) => toWarning('dns-not-ours', text));
 }
 
 /** Returns one line for each record to remove (`-`) or to add (`+`). */

@@ -1,10 +1,11 @@
 /** Finds the problems of a cluster from its status. Pure. */
 
 import { type DormantRecord, isDormant } from '#model/record/dormant.ts';
-import type { Heading } from '#model/reports/headings.ts';
+import type { Heading } from '#model/reports/codes.ts';
 import { phaseText, verdictText } from '#model/reports/phase.ts';
 import type { Problem } from '#model/reports/problems.ts';
 import { listHealthReasons } from '#model/reports/reasons.ts';
+import { toStart } from '#model/reports/wayOut.ts';
 import type { Assessment } from '#model/rules/assessment.ts';
 import { isBootstrapFinished } from '#model/rules/bootstrap.ts';
 import type { Description } from '../../../../agent/protocol.ts';
@@ -14,7 +15,7 @@ import { describeLost } from '../../../../tasks/cluster/decide/fullStrength.ts';
 import { unknownState } from '../../../../tasks/cluster/decide/instanceFacts.ts';
 import { type InstanceFacts, isUnread, type StatusFacts } from '../facts.ts';
 import { awaitsAdoption, ofAdoption } from './adoption.ts';
-import { type Found, once, reportedBy, withRestoreTest } from './agentProblems.ts';
+import { mergeProblems, reportedBy, withRestoreTest } from './agentProblems.ts';
 import { ofBlindLeader } from './blindness.ts';
 import { findLinkProblems, withoutCutOffMembers } from './brokenLinks.ts';
 import {
@@ -32,12 +33,13 @@ import { ofClients } from './clientCertificates.ts';
 import { withWayBack } from './crashingPatch.ts';
 import { ofDatabases } from './databases.ts';
 import { dnsProblems } from './dnsRecords.ts';
+import { findUnservedEndpoints } from './endpoints.ts';
 import { describeHalt } from './haltedOperation.ts';
 import { findHostProblems, findUncheckedInstances, isOutsideGroup } from './hosts.ts';
 import { findRegionProblems } from './lostRegions.ts';
 import { listAbsent } from './lostUnderLock.ts';
 import { findOpenAccess } from './openAccess.ts';
-import { adviceOnUnseenVoters, ofMargin, ofMissingLeader } from './quorumProblems.ts';
+import { listWaysToOtherRegions, ofMargin, ofMissingLeader } from './quorumProblems.ts';
 import { ofSickMembers } from './sickMembers.ts';
 import { withUserTrust } from './userTrust.ts';
 
@@ -72,7 +74,7 @@ function symptomsOf(facts: StatusFacts, assessment: Assessment): readonly Sympto
   const adoption = ofAdoption(facts);
   // No instance is a member, so nothing else can be checked.
   if (awaitsAdoption(facts))
-    return [...adoption, ...reported, ...once(facts.group.instances.flatMap(notReached)), ...ofLock(facts)];
+    return [...adoption, ...reported, ...mergeProblems(facts.group.instances.flatMap(notReached)), ...ofLock(facts)];
   const connected = withoutCutOffMembers(facts.group);
   return [
     ...adoption,
@@ -86,19 +88,21 @@ function symptomsOf(facts: StatusFacts, assessment: Assessment): readonly Sympto
     ...(operating(facts) && facts.lock?.purpose === 'RecoverCluster' ? [] : findHostProblems(facts, assessment)),
     ...ofSickMembers(connected),
     ...ofCluster(facts, assessment),
-    ...once(facts.group.instances.flatMap(notReached)),
+    ...mergeProblems(facts.group.instances.flatMap(notReached)),
     ...connected.instances.flatMap(ofInstance),
     ...ofDatabases(descriptions),
     ...ofGroup(facts),
     ...ofLock(facts),
-    ...(facts.bootstrap?.createdAt === undefined ? [] : dnsProblems(facts.dns, operating(facts))),
+    ...(facts.bootstrap?.createdAt === undefined
+      ? []
+      : [...findUnservedEndpoints(facts), ...dnsProblems(facts.dns, operating(facts))]),
   ];
 }
 
 /** Returns the problem of a cluster without members. */
 function ofDormant(facts: StatusFacts, { data, claim }: DormantRecord): Problem {
   const { group } = facts;
-  const stored = `its data was stored at ${data.storedAt} in ${data.key}`;
+  const stored = `its data was saved at ${data.storedAt} in ${data.key}`;
   if (listWaysFromUncheckedData(facts).length > 0) {
     const text = `the cluster has no members: ${stored}, but may lack writes of the lost members ${data.unchecked?.join(', ')}. Only a recovery starts it again`;
     return { text, heading: 'all-members-lost' };
@@ -107,7 +111,7 @@ function ofDormant(facts: StatusFacts, { data, claim }: DormantRecord): Problem 
     claim !== undefined
       ? `${claim.instanceId} is starting it again`
       : group.desired === 0
-        ? 'it starts again when the desired capacity of the group is raised'
+        ? 'it starts again when the desired capacity of the Auto Scaling group is raised'
         : 'it starts again with the next instance';
   const code = claim === undefined ? 'other' : 'resuming';
   return { text: `the cluster has no members: ${stored}, and ${next}`, heading: 'cluster-dormant', code };
@@ -124,12 +128,12 @@ function notRead({ service, reason }: StatusFacts['unread'][number], facts: Stat
       text: `the executions could not be read from ${service}: ${reason}`,
       heading: 'aws-service-not-answering',
     };
-  const text = `the cluster record could not be read from DynamoDB: ${reason}`;
+  const text = `the DynamoDB table could not be read: ${reason}`;
   if (facts.regions !== 'unknown') return { text, heading: 'record-unreachable' };
   const verdict =
     assessCluster(facts).serves === 'yes' ? 'The cluster serves' : 'It is not known whether the cluster serves';
-  const limit = `This status shows only the home region, because the record lists the others. ${adviceOnUnseenVoters}`;
-  return { text: `${text}. ${verdict}. ${limit}`, heading: 'record-unreachable' };
+  const limit = 'This status shows only the home region, because the table lists the others';
+  return { text: `${text}. ${verdict}. ${limit}`, heading: 'record-unreachable', ways: listWaysToOtherRegions(facts) };
 }
 
 const describeService: Readonly<Record<Assessment['serves'], string>> = {
@@ -191,8 +195,9 @@ function ofCluster(facts: StatusFacts, assessment: Assessment): Problem[] {
 function ofTransports(running: readonly Description[]): Problem[] {
   const served = [...new Set(running.map(({ transport }) => transport))].sort();
   if (served.length < 2) return [];
-  const text = `members use different transports (${served.join(', ')}): start MigrateToTls to complete the migration`;
-  return [{ text, heading: 'tls-migration-halted' }];
+  const text = `members use different transports (${served.join(', ')}), because a migration is unfinished`;
+  const ways = served.map((to) => toStart(`bring all members to the transport ${to}`, 'MigrateToTls', { to }));
+  return [{ text, heading: 'tls-migration-halted', ways }];
 }
 
 /** Checks the leader's member list. */
@@ -229,24 +234,24 @@ function isInService(lifecycleState: string): boolean {
   return lifecycleState === 'InService' || lifecycleState === unknownState;
 }
 
-function notReached({ instanceId, lifecycleState, agent, unreachable }: InstanceFacts): Found[] {
+function notReached({ instanceId, lifecycleState, agent, unreachable }: InstanceFacts): Problem[] {
   if (!isInService(lifecycleState) || agent !== null) return [];
-  return [{ instanceId, text: `${instanceId}: ${unreachable}`, heading: 'instance-not-reachable' }];
+  return [{ member: instanceId, text: `${instanceId}: ${unreachable}`, heading: 'instance-not-reachable' }];
 }
 
-function ofInstance({ instanceId, lifecycleState, agent }: InstanceFacts): Symptom[] {
+function ofInstance({ instanceId: member, lifecycleState, agent }: InstanceFacts): Symptom[] {
   const isStaying = isInService(lifecycleState) || (isOutsideGroup({ lifecycleState }) && !waitsToJoin(agent));
   // The group's number of instances covers starting and terminating ones.
   if (agent === null || (!isStaying && agent.phase !== 'leaving')) return [];
   const { phase, reason, health, code = 'other' } = agent;
-  const said = (heading: Heading) => [{ text: `${instanceId} is ${phaseText[phase]}: ${reason}`, heading, code }];
+  const said = (heading: Heading) => [{ text: `${member} is ${phaseText[phase]}: ${reason}`, heading, code, member }];
   if (phase === 'crashLooping') return said('member-crash-looping');
   if (phase === 'awaitingJoin' || phase === 'joining') return said('member-waiting-to-join');
   if (phase === 'leaving') return said('member-leaving');
   if (phase === 'left') return [];
   if (health.verdict === 'healthy') return [];
   const reasons = listHealthReasons(health);
-  return [{ text: `${instanceId} is ${verdictText[health.verdict]}`, heading: 'member-not-healthy', reasons }];
+  return [{ text: `${member} is ${verdictText[health.verdict]}`, heading: 'member-not-healthy', member, reasons }];
 }
 
 function ofGroup(facts: StatusFacts): Problem[] {
@@ -255,7 +260,7 @@ function ofGroup(facts: StatusFacts): Problem[] {
   const problems: Problem[] = [];
   if (inService < desired) {
     const isBlocked = suspended.some(({ process }) => process === 'Launch');
-    const cause = isBlocked ? ', and the group launches none while its process Launch is suspended' : '';
+    const cause = isBlocked ? ', and the Auto Scaling group launches none while its process Launch is suspended' : '';
     problems.push({
       text: `${inService} of ${desired} instances are in service${cause}`,
       heading: 'instances-missing',
@@ -272,5 +277,5 @@ function ofGroup(facts: StatusFacts): Problem[] {
 function ofLock(facts: StatusFacts): Problem[] {
   const { lock } = facts;
   if (lock?.holder === undefined || lock.isDrill || operating(facts)) return [];
-  return [describeHalt(facts).problem];
+  return [describeHalt(facts)];
 }

@@ -2,9 +2,9 @@
 
 import { isOfHolder } from '#model/record/lockHolder.ts';
 import type { LockRecord, RegionChangeRecord, UpgradeRecord } from '#model/record/record.ts';
-import type { Heading } from '#model/reports/headings.ts';
+import type { Heading } from '#model/reports/codes.ts';
 import type { Problem } from '#model/reports/problems.ts';
-import { formatWays, type WayOut } from '#model/reports/wayOut.ts';
+import type { WayOut } from '#model/reports/wayOut.ts';
 import { regionOfZone } from '#model/rules/regions.ts';
 import { describeHeldLock, describeNewStart, describeStep } from '../../../../tasks/advice/decide/haltSummary.ts';
 import { nameAlarms } from '../../../../tasks/cluster/decide/alarmStates.ts';
@@ -20,27 +20,18 @@ import { describeLossUnderClosedLock } from './lostUnderLock.ts';
 import { listWaysAfterAbandonment } from './mixedReleases.ts';
 import { listWaysWithoutHalt } from './waysWithoutHalt.ts';
 
-interface Halt {
-  /** Its text has the ways out, in the words of the console. */
-  readonly problem: Problem;
-  /** That text without the ways out, for a reader who gets them as a list. */
-  readonly shortText: string;
-}
-
 /** @param facts with a lock whose holder has ended, or does not renew its lease */
-export function describeHalt(facts: StatusFacts): Halt {
+export function describeHalt(facts: StatusFacts): Problem {
   const { text: finding, heading } = describeHolder(facts);
-  const ways = findWaysOut(facts);
-  const advice = ways.length > 0 ? [formatWays(ways, canRedrive(facts))] : [];
+  const ways = findWaysOut(facts).map((way) =>
+    way.isSameAsRedrive ? { ...way, isSameAsRedrive: canRedrive(facts) } : way,
+  );
   const effects = [
     describeNewStart(ways),
     `Meanwhile, ${describeHeldLock(facts.lock ?? {})}`,
     describeLossUnderClosedLock(facts),
   ].filter((sentence) => sentence !== null);
-  return {
-    problem: { text: [finding, ...advice, ...effects].join('. '), heading },
-    shortText: [finding, ...effects].join('. '),
-  };
+  return { text: [finding, ...effects].join('. '), heading, ways };
 }
 
 /** Headings of operations that keep the lock when they fail. */
@@ -80,7 +71,7 @@ function describeRegionChange(
 
 function describeUpgrade(upgrade: UpgradeRecord, facts: StatusFacts): string {
   const { holder = '', step, alarmHalt } = facts.lock ?? {};
-  const failed = isTakeBack(holder) ? 'Maintenance has failed to take the patch back: ' : '';
+  const failed = isTakeBack(holder) ? 'Maintenance has failed to roll back the patch: ' : '';
   const why = alarmHalt ? `, because ${nameAlarms(alarmHalt.alarms)} fired` : '';
   return `${failed}${describeStop(upgrade, holder)}${describeStep(step)} and still holds the lock${why}`;
 }

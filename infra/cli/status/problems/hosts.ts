@@ -3,19 +3,19 @@
  * problem if the instance has a member, and otherwise a warning. Pure.
  */
 
+import type { Finding } from '#model/reports/findings.ts';
 import type { Problem } from '#model/reports/problems.ts';
+import { toRun, type WayOut } from '#model/reports/wayOut.ts';
 import type { Assessment } from '#model/rules/assessment.ts';
 import { deadHostAfterMs, isKept } from '#model/rules/deadHosts.ts';
 import { regionOfZone } from '#model/rules/regions.ts';
 import { isStopped, lacksLeader, listCurrentMembers } from '../../../../tasks/cluster/decide/clusterPicture.ts';
 import { isLeaving } from '../../../../tasks/cluster/decide/groupInstances.ts';
 import { selectMembers } from '../../../../tasks/cluster/decide/instanceFacts.ts';
-import type { GroupFacts, InstanceFacts, StatusFacts, Warning } from '../facts.ts';
+import { type GroupFacts, type InstanceFacts, type StatusFacts, toWarning, type Warning } from '../facts.ts';
 
 export type HostFacts = Pick<StatusFacts, 'at' | 'group'>;
 type Instances = readonly InstanceFacts[];
-
-const hostActionsPage = 'docs/maintenance.md#actions-in-the-ec2-console';
 
 export function isOutsideGroup({ lifecycleState }: Pick<InstanceFacts, 'lifecycleState'>): boolean {
   return /Standby|Detach/.test(lifecycleState);
@@ -31,27 +31,30 @@ export function findHostProblems({ group }: HostFacts, assessment: Assessment): 
   const members = selectMembers(group.instances);
   const down =
     listCurrentMembers(group.instances) === null
-      ? describeNeeded(members, assessment).map((text): Problem => ({ text, heading: 'quorum-needs-instances' }))
-      : members
-          .flatMap((one) => describeDown(one, group) ?? [])
-          .map((text): Problem => ({ text, heading: 'instance-down' }));
+      ? describeNeeded(members, assessment).map((found): Problem => ({ ...found, heading: 'quorum-needs-instances' }))
+      : members.flatMap((one): Problem[] => {
+          const found = describeDown(one, group);
+          return found === null ? [] : [{ ...found, member: one.instanceId, heading: 'instance-down' }];
+        });
   return [...down, ...findOutsideMembers(members, group)];
 }
 
 /** Describes the instances that are down while no member is known to serve. */
-function describeNeeded(members: Instances, { couldBeQuorum, judgeRecovery }: Assessment): readonly string[] {
+function describeNeeded(members: Instances, { couldBeQuorum, judgeRecovery }: Assessment): readonly Finding[] {
   const stopped = members.filter(isStopped);
   const silent = members.filter(isSilentInHook);
   const lost = members.filter(isShuttingDown);
-  const texts = stopped.length === 0 ? [] : [describeStopped(stopped, 'no member is known to serve')];
+  const findings = stopped.length === 0 ? [] : [describeStopped(stopped, 'no member is known to serve')];
   // Otherwise Systems Manager may have failed during an ordinary replacement.
   const lacksQuorum =
     !couldBeQuorum(({ id }) => [...stopped, ...silent, ...lost].every(({ instanceId }) => instanceId !== id)) ||
     members.some(({ agent }) => agent !== null && lacksLeader(agent));
-  if (silent.length > 0 && (lacksQuorum || silent.some(isKept))) texts.push(describeSilent(silent));
+  if (silent.length > 0 && (lacksQuorum || silent.some(isKept))) findings.push(describeSilent(silent));
   if (lost.length > 0 && judgeRecovery() === 'required')
-    texts.push(`EC2 is terminating ${joinIds(lost)}, which cannot be undone. Wait until they are terminated`);
-  return texts;
+    findings.push({
+      text: `EC2 is terminating ${joinIds(lost)}, which cannot be undone. Wait until they are terminated`,
+    });
+  return findings;
 }
 
 /** Describes the instances that may have later writes than the stored data of a cluster without members. */
@@ -62,18 +65,21 @@ export function findUncheckedInstances(
   const kept = instances.filter(({ instanceId }) => unchecked.includes(instanceId));
   const [stopped, silent] = [kept.filter(isStopped), kept.filter(isSilentInHook)];
   return [
-    ...(stopped.length === 0 ? [] : [describeStopped(stopped, 'the stored data may lack the last writes')]),
+    ...(stopped.length === 0 ? [] : [describeStopped(stopped, 'the final backup may lack the last writes')]),
     ...(silent.length === 0 ? [] : [describeSilent(silent)]),
-  ].map((text) => ({ text, heading: 'quorum-needs-instances' }));
+  ].map((found) => ({ ...found, heading: 'quorum-needs-instances' }));
 }
 
-function describeStopped(stopped: Instances, consequence: string): string {
+function describeStopped(stopped: Instances, consequence: string): Finding {
   const what = `${joinIds(stopped)} ${stopped.length === 1 ? 'is' : 'are'} stopped`;
-  return `${what}, and ${consequence}. The data volumes are kept: run ${formatEc2Commands('start-instances', stopped)}`;
+  return { text: `${what}, and ${consequence}. The data volumes are kept`, ways: listStarts('start', stopped) };
 }
 
-function describeSilent(silent: Instances): string {
-  return `no agent answers on ${joinIds(silent)}, and Auto Scaling keeps the data volumes. If clients fail too, and the instances are not booting, move them to other hosts: run ${formatEc2Commands('stop-instances --force', silent)}, and then start them`;
+function describeSilent(silent: Instances): Finding {
+  return {
+    text: `no agent answers on ${joinIds(silent)}, and Auto Scaling keeps the data volumes. If clients fail too, and the instances are not booting, stop and start them, which moves them to other hosts`,
+    ways: [...listEc2Ways('stop', silent, 'stop-instances', '--force'), ...listStarts('then start', silent)],
+  };
 }
 
 /** Returns why the group keeps an instance that fails its health check; null if it replaces it. */
@@ -86,16 +92,21 @@ function whyNotReplaced(instance: InstanceFacts, { suspended }: GroupFacts): str
 }
 
 /** Describes a member's instance while the others serve; null unless it is down. */
-function describeDown(instance: InstanceFacts, group: GroupFacts): string | null {
+function describeDown(instance: InstanceFacts, group: GroupFacts): Finding | null {
   const { instanceId } = instance;
-  const repair = `Wait: the agents remove its member once that has been silent for ${deadHostAfterMs / 1000} s, and a new instance joins`;
-  if (isShuttingDown(instance)) return `${instanceId} is shutting down. ${repair}`;
+  const repair = `Wait: the agents remove its member once that has not responded for ${deadHostAfterMs / 1000} s, and a new instance joins`;
+  if (isShuttingDown(instance)) return { text: `${instanceId} is shutting down. ${repair}` };
   if (isSilentInHook(instance))
-    return `the agent of ${instanceId} does not answer, and Auto Scaling is terminating the instance. ${repair}`;
+    return {
+      text: `the agent of ${instanceId} does not answer, and Auto Scaling is terminating the instance. ${repair}`,
+    };
   if (!isStopped(instance)) return null;
   const obstacle = whyNotReplaced(instance, group);
-  if (obstacle === null) return `${instanceId} is stopped, so Auto Scaling replaces it. ${repair}`;
-  return `${instanceId} is stopped, and is not replaced while ${obstacle}: run ${formatEc2Commands('start-instances', [instance])}`;
+  if (obstacle === null) return { text: `${instanceId} is stopped, so Auto Scaling replaces it. ${repair}` };
+  return {
+    text: `${instanceId} is stopped, and is not replaced while ${obstacle}`,
+    ways: listStarts('start', [instance]),
+  };
 }
 
 /** Advises on one instance at a time: its return raises the desired capacity, and the group has room for one more. */
@@ -104,26 +115,43 @@ function findOutsideMembers(members: Instances, { name, desired }: GroupFacts): 
   const [first] = outside;
   if (first === undefined) return [];
   const { instanceId, lifecycleState, zone } = first;
-  const format = (words: string): string => `'aws autoscaling ${words} --region ${regionOfZone(zone)}'`;
+  const toCall = (goal: string, ...words: string[]) =>
+    toRun(goal, 'aws', 'autoscaling', ...words, '--region', regionOfZone(zone) ?? '');
   const action = lifecycleState.includes('Standby') ? 'exit-standby' : 'attach-instances';
-  const sentences = [
-    `${outside.map((one) => `${one.instanceId} is ${describePlace(one)}`).join(', ')}: such an instance stays a member, but Auto Scaling no longer replaces it`,
-    `Run ${format(`${action} --auto-scaling-group-name ${name} --instance-ids ${instanceId}`)}`,
+  const ways = [
+    toCall(
+      `return ${instanceId} to the Auto Scaling group`,
+      action,
+      '--auto-scaling-group-name',
+      name,
+      '--instance-ids',
+      instanceId,
+    ),
   ];
   if (desired >= members.filter((one) => !isTerminating(one)).length)
-    sentences.push(
-      `The group then has one instance too many: once it is in service, run ${format(`terminate-instance-in-auto-scaling-group --instance-id ${instanceId} --should-decrement-desired-capacity`)}`,
+    ways.push(
+      toCall(
+        `remove the surplus instance, once ${instanceId} is in service`,
+        'terminate-instance-in-auto-scaling-group',
+        '--instance-id',
+        instanceId,
+        '--should-decrement-desired-capacity',
+      ),
     );
-  if (outside.length > 1) sentences.push('Then check the status for the next one');
-  return [{ text: sentences.join('. '), heading: 'instance-outside-group' }];
+  const places = outside.map((one) => `${one.instanceId} is ${describePlace(one)}`).join(', ');
+  const advice = outside.length > 1 ? '. Return one instance at a time, and check the status after each' : '';
+  const text = `${places}: such an instance stays a member, but Auto Scaling no longer replaces it${advice}`;
+  return [{ text, heading: 'instance-outside-group', ways }];
 }
 
 export function warnOfHosts({ group }: HostFacts): readonly Warning[] {
   const members = selectMembers(group.instances);
   return group.instances
     .filter(({ isTerminated }) => !isTerminated)
-    .flatMap((one) => (members.includes(one) ? describeMarked(one, group) : describeWithoutMember(one, group)) ?? [])
-    .map((text) => ({ text, page: hostActionsPage }));
+    .flatMap((one) => {
+      const text = members.includes(one) ? describeMarked(one, group) : describeWithoutMember(one, group);
+      return text === null ? [] : [toWarning('unused-instance', { text, member: one.instanceId })];
+    });
 }
 
 function describeMarked(instance: InstanceFacts, group: GroupFacts): string | null {
@@ -131,7 +159,7 @@ function describeMarked(instance: InstanceFacts, group: GroupFacts): string | nu
   const obstacle = whyNotReplaced(instance, group);
   const outcome =
     obstacle === null ? 'is replaced as soon as its member can leave safely' : `is not replaced while ${obstacle}`;
-  return `${instance.instanceId} is marked as unhealthy in its group, and ${outcome}`;
+  return `${instance.instanceId} is marked as unhealthy in its Auto Scaling group, and ${outcome}`;
 }
 
 function describeWithoutMember(instance: InstanceFacts, group: GroupFacts): string | null {
@@ -146,19 +174,19 @@ function describeWithoutMember(instance: InstanceFacts, group: GroupFacts): stri
 }
 
 function describePlace({ lifecycleState }: InstanceFacts): string {
-  return lifecycleState.includes('Standby') ? 'on standby' : 'detached from its group';
+  return lifecycleState.includes('Standby') ? 'on standby' : 'detached from its Auto Scaling group';
 }
 
-function joinIds(instances: Instances, separator = ', '): string {
-  return instances.map(({ instanceId }) => instanceId).join(separator);
+function joinIds(instances: Instances): string {
+  return instances.map(({ instanceId }) => instanceId).join(', ');
 }
+
+const listStarts = (verb: string, instances: Instances) => listEc2Ways(verb, instances, 'start-instances');
 
 /** Returns one command for each region. */
-function formatEc2Commands(action: string, instances: Instances): string {
-  const regions = [...new Set(instances.map(({ zone }) => regionOfZone(zone)))];
-  const commands = regions.map((region) => {
-    const there = instances.filter(({ zone }) => regionOfZone(zone) === region);
-    return `'aws ec2 ${action} --instance-ids ${joinIds(there, ' ')} --region ${region}'`;
+function listEc2Ways(verb: string, instances: Instances, ...action: readonly string[]): readonly WayOut[] {
+  return [...Map.groupBy(instances, ({ zone }) => regionOfZone(zone) ?? '')].map(([region, there]) => {
+    const ids = there.map(({ instanceId }) => instanceId);
+    return toRun(`${verb} ${joinIds(there)}`, 'aws', 'ec2', ...action, '--instance-ids', ...ids, '--region', region);
   });
-  return commands.join(' and ');
 }

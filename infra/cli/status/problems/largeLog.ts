@@ -1,9 +1,11 @@
 /** Reports a log of etcd that nears or exceeds the memory of the instances (#model/process/logBound.ts). Pure. */
+
 import { formatMebibytes, mebibyte } from '#model/data/volumeSpace.ts';
 import type { Problem } from '#model/reports/problems.ts';
+import { ownProgram, toRun } from '#model/reports/wayOut.ts';
 import type { RecoveryVerdict } from '#model/rules/assessment.ts';
 import type { Description } from '../../../../agent/protocol.ts';
-import type { StatusFacts, Warning } from '../facts.ts';
+import { type StatusFacts, toWarning, type Warning } from '../facts.ts';
 
 /** Two files. A smaller log fits into any instance. */
 const leastLogBytes = 120 * mebibyte;
@@ -30,7 +32,7 @@ export function ofLargeLogs(descriptions: readonly Description[], recovery: Reco
   const ids = crashing.map(({ instanceId }) => instanceId).join(', ');
   const bound = crashing.every(({ log }) => log?.isBounded) ? '' : 'set "boundLog": true and deploy, ';
   const wayOut = recovery === 'needless' ? 'then terminate one such instance at a time' : 'and terminate no instance';
-  const text = `etcd runs out of memory on ${ids}, because each start loads ${size} of its log. The data is not damaged. Stop the client that writes large values, ${bound}${wayOut}`;
+  const text = `etcd runs out of memory on ${ids}, because each start loads ${size} of its Raft log. The data is not damaged. Stop the client that writes large values, ${bound}${wayOut}`;
   return [{ text, heading: 'log-too-large' }];
 }
 
@@ -46,8 +48,9 @@ export function warnOfLargeLog({ group }: StatusFacts): readonly Warning[] {
   if (largest === undefined) return [];
   const { instanceId, keptBytes, memoryBytes, isBounded } = largest;
   const advice = isBounded
-    ? 'Stop or slow the client, which npx etcd-appliance top shows'
+    ? 'Stop or slow that client'
     : 'If it grows further, all members run out of memory at once, and cannot start again. Recommended: set "boundLog": true, which restarts the members one at a time';
-  const text = `clients write large values, so etcd's log takes about ${formatMebibytes(keptBytes)} of the ${formatMebibytes(memoryBytes)} of memory on ${instanceId}. ${advice}`;
-  return [{ text, page: 'docs/runbook.md#log-too-large' }];
+  const text = `clients write large values, so etcd's Raft log takes about ${formatMebibytes(keptBytes)} of the ${formatMebibytes(memoryBytes)} of memory on ${instanceId}. ${advice}`;
+  const ways = [toRun('see which client writes them', ownProgram, 'top')];
+  return [toWarning('log-too-large', { text, member: instanceId, ways })];
 }

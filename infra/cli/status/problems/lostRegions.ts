@@ -1,7 +1,7 @@
 /** Reports the regions that do not answer or were given up, and the ways back to full strength. Pure. */
 
 import type { Problem } from '#model/reports/problems.ts';
-import { formatWays, type WayOut } from '#model/reports/wayOut.ts';
+import type { WayOut } from '#model/reports/wayOut.ts';
 import {
   buildGivingUp,
   chooseRemainder,
@@ -13,7 +13,7 @@ import { listCounts, sumMembers } from '../../../../tasks/cluster/decide/memberC
 import { listStepsAfterGivingUp } from '../../../../tasks/regions/decide/nextSteps.ts';
 import { isEvenInOneRegion, whyLayoutIsRefused } from '../../../../tasks/regions/decide/regionLayout.ts';
 import { countText } from '../../shared/text.ts';
-import type { StatusFacts, Warning } from '../facts.ts';
+import { type StatusFacts, toWarning, type Warning } from '../facts.ts';
 
 type GivenUpRegion = NonNullable<StatusFacts['givenUp']>[number];
 
@@ -21,11 +21,6 @@ const heading = 'region-not-answering';
 const subjects = { EC2: 'instances', 'Systems Manager': 'agents' } as const;
 
 export function findRegionProblems(facts: StatusFacts): readonly Problem[] {
-  return describeRegionProblems(facts).map(({ problem }) => problem);
-}
-
-/** `shortText` lacks the ways out, for a reader who gets them as a list. */
-export function describeRegionProblems(facts: StatusFacts): readonly { problem: Problem; shortText: string }[] {
   const ofGivenUp = listIncomplete(facts).map((one) => ({
     sentences: [
       one.members.length > 0
@@ -35,8 +30,9 @@ export function describeRegionProblems(facts: StatusFacts): readonly { problem: 
     ways: [buildCompletion(one)],
   }));
   return [...facts.silent.map((one) => describeSilentRegion(facts, one)), ...ofGivenUp].map(({ sentences, ways }) => ({
-    problem: { text: [...sentences, ...(ways.length > 0 ? [formatWays(ways)] : [])].join('. '), heading },
-    shortText: sentences.join('. '),
+    text: sentences.join('. '),
+    heading,
+    ways,
   }));
 }
 
@@ -96,9 +92,6 @@ export function warnOfGivenUpRegions(facts: StatusFacts): readonly Warning[] {
     return [];
   return givenUp.map(({ region, layout, regions, copyRegion }) => {
     const steps = listStepsAfterGivingUp({ cluster, second: region, layout, regions }, copyRegion);
-    return {
-      text: `${region} was given up. Unless you add it again, ${steps.join('; ')}`,
-      page: `docs/runbook.md#${heading}`,
-    };
+    return toWarning(heading, `${region} was given up. Unless you add it again, ${steps.join('; ')}`);
   });
 }

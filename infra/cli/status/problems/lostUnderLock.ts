@@ -1,11 +1,13 @@
 /** Says what happens to a member that was lost while an operation holds the lock. Pure. */
 
+import { type MachineName, toStart } from '#model/reports/wayOut.ts';
 import { regionOfZone } from '#model/rules/regions.ts';
 import { replacesLostMembers } from '../../../../tasks/advice/decide/haltSummary.ts';
 import { isSwitchedOff } from '../../../../tasks/cluster/decide/clusterPicture.ts';
 import { describeLost, mayPlanAgain } from '../../../../tasks/cluster/decide/fullStrength.ts';
 import { isSuccessorState } from '../../../../workflows/states/stateNames.ts';
-import type { StatusFacts, Warning } from '../facts.ts';
+import { type StatusFacts, toWarning, type Warning } from '../facts.ts';
+import { buildStop } from './stopHolder.ts';
 
 type LossFacts = Pick<StatusFacts, 'lock' | 'group' | 'silent' | 'regions' | 'dormant'>;
 
@@ -56,15 +58,15 @@ export function warnOfLoss(facts: StatusFacts): readonly Warning[] {
   if (lock?.instances === undefined || holderEnded || group.instances.length === 0 || isSwitchedOff(facts)) return [];
   const lost = listLost(facts);
   if (lost.length === 0 && !isSuccessorState(activity?.state ?? '')) return [];
-  const page = 'docs/runbook.md#instance-lost';
-  const what = `${lost.length > 0 ? describeLost(lost) : 'a member has been silent or missing'} during ${lock.purpose}`;
-  if (!replacesLostMembers(lock))
-    return [
-      {
-        text: `${what}, in which no instance can join. Stop the execution. Start ${lock.purpose} with {"action": "abandon"}, wait until the new member has joined, and begin again`,
-        page,
-      },
+  const what = `${lost.length > 0 ? describeLost(lost) : 'a member has been unreachable or missing'} during ${lock.purpose}`;
+  if (!replacesLostMembers(lock)) {
+    const text = `${what}, in which no instance can join. Stop and abandon it, wait until the new member has joined, and begin again`;
+    const ways = [
+      buildStop('stop it', lock),
+      toStart('then abandon it', lock.purpose as MachineName, { action: 'abandon' }),
     ];
-  const text = `${what}, which waits for full strength and then plans again. To end that wait, stop the execution ${lock.holder}`;
-  return mayPlanAgain(lock) ? [{ text, page }] : [];
+    return [toWarning('instance-lost', { text, ways })];
+  }
+  const text = `${what}, which waits until all members are healthy voters, and then plans again`;
+  return mayPlanAgain(lock) ? [toWarning('instance-lost', { text, ways: [buildStop('end that wait', lock)] })] : [];
 }

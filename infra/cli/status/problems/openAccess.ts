@@ -11,7 +11,7 @@ type Facts = Pick<StatusFacts, 'at' | 'group' | 'access' | 'takenBack'>;
 
 const heading = 'access-still-open';
 const served = {
-  withdrawals: 'watches that began with access that is now taken back',
+  withdrawals: 'watches that began with access that is now revoked',
   revocations: 'the open connections of revoked certificates',
 } as const;
 

@@ -1,6 +1,7 @@
 /** Words what the assessment says about a quorum that is at risk, unknown or lost. Pure. */
 
 import type { Problem } from '#model/reports/problems.ts';
+import { ownProgram, toRun, type WayOut } from '#model/reports/wayOut.ts';
 import { type Assessment, isRunning, isUnseen, isWorking } from '#model/rules/assessment.ts';
 import { quorum } from '#model/rules/membership.ts';
 import type { GroupFacts, StatusFacts } from '../facts.ts';
@@ -8,13 +9,16 @@ import { ofAllLost } from './allLost.ts';
 import { ofBlindAgents } from './blindness.ts';
 import { ofDamagedMajority, slowCluster } from './sickMembers.ts';
 
-export const adviceOnUnseenVoters =
-  'Run status with --region and each other region of the cluster, to see whether the members there serve';
+/** Returns no way for a cluster in one region. */
+export function listWaysToOtherRegions({ regions = [] }: StatusFacts): readonly WayOut[] {
+  const others = regions === 'unknown' ? ['OTHER_REGION'] : regions.slice(1).map(({ region }) => region);
+  return others.map((one) => toRun(`see whether the members in ${one} serve`, ownProgram, 'status', '--region', one));
+}
 
-function describeUnseenVoters({ regions }: StatusFacts): Problem {
+function describeUnseenVoters(facts: StatusFacts): Problem {
   const text =
     'no member that answers has a leader, but the other voters could be a quorum, and may still take writes. Do not recover the cluster, and do not terminate an instance';
-  return { text: regions === undefined ? text : `${text}. ${adviceOnUnseenVoters}`, heading: 'no-leader' };
+  return { text, heading: 'no-leader', ways: listWaysToOtherRegions(facts) };
 }
 
 /** Returns the problems of a cluster in which no agent names a leader. */

@@ -1,13 +1,13 @@
 /** Reports the diagnoses of the agents. Pure. */
 
+import type { Heading } from '#model/reports/codes.ts';
 import { describeDiagnosis } from '#model/reports/diagnosisText.ts';
-import type { Heading } from '#model/reports/headings.ts';
 import type { Problem } from '#model/reports/problems.ts';
 import type { Assessment } from '#model/rules/assessment.ts';
 import { type Diagnosis, isSick } from '#model/rules/diagnosis.ts';
 import type { Description } from '../../../../agent/protocol.ts';
-import type { GroupFacts, StatusFacts, Warning } from '../facts.ts';
-import { once } from './agentProblems.ts';
+import { type GroupFacts, type StatusFacts, toWarning, type Warning } from '../facts.ts';
+import { mergeProblems } from './agentProblems.ts';
 
 const listAgents = ({ instances }: GroupFacts): readonly Description[] => instances.flatMap(({ agent }) => agent ?? []);
 
@@ -25,10 +25,15 @@ function chooseHeading({ condition, cause, isLoaded }: Diagnosis): Heading {
 
 /** The agents themselves report a member that is cut off or damaged. */
 function describeHungAndSlow(agents: readonly Description[]): Problem[] {
-  return once(
+  return mergeProblems(
     agents.flatMap(({ instanceId, diagnosis }) =>
       diagnosis?.condition === 'hung' || diagnosis?.condition === 'slow'
-        ? { instanceId, text: describeDiagnosis(instanceId, diagnosis), heading: chooseHeading(diagnosis) }
+        ? {
+            text: describeDiagnosis(instanceId, diagnosis),
+            heading: chooseHeading(diagnosis),
+            member: instanceId,
+            cause: diagnosis.cause,
+          }
         : [],
     ),
   );
@@ -41,7 +46,7 @@ export function ofSickMembers(group: GroupFacts): Problem[] {
 /** A member that passes its health check is no problem, however slow it is. */
 export function warnOfSlowMembers({ group }: StatusFacts): readonly Warning[] {
   const slow = listAgents(group).filter(({ answersReads, diagnosis }) => answersReads && isSick(diagnosis));
-  return describeHungAndSlow(slow).map(({ text, heading }) => ({ text, page: `docs/runbook.md#${heading}` }));
+  return describeHungAndSlow(slow).map((found) => toWarning(found.heading, found));
 }
 
 /** A replacement needs a quorum, so no agent and no rotation can repair these members. */

@@ -269,9 +269,9 @@ async function readDns(
   const unknown = (reason: string): DnsStatus => ({ verdict: 'unknown', reason, desired: [], actual: [] });
   if (settings === null)
     return unknown(
-      'the cluster record lacks the settings: change recordTtlSeconds and deploy, which writes them again',
+      'the DynamoDB table lacks the settings: change recordTtlSeconds and deploy, which writes them again',
     );
-  const { hostedZone, recordTtlSeconds, takeoverRequestedAt } = settings;
+  const { hostedZone, recordTtlSeconds, takeoverRequestedAt, loadBalancer, legacyNames, adopt } = settings;
   try {
     const zone = await recordSetsBelow(hostedZone.id, clusterDomain(cluster, hostedZone.name));
     const facts = {
@@ -282,7 +282,8 @@ async function readDns(
       drained,
       takeoverRequestedAt,
     };
-    return dnsStatus({ ...facts, hasOldNames: settings.legacyNames !== undefined }, instances, zone);
+    const hasOtherNames = (loadBalancer ?? legacyNames ?? adopt) !== undefined;
+    return { ...dnsStatus({ ...facts, hasOldNames: legacyNames !== undefined }, instances, zone), hasOtherNames };
   } catch (error) {
     return unknown(`the records could not be read from Route 53: ${(error as Error).message}`);
   }

@@ -18,6 +18,7 @@ export function verdictOf(
     ...describeService(facts),
     problems,
     warnings,
+    alarms: facts.alarms?.on,
     operation: operating(facts) ? facts.lock?.purpose : undefined,
     direction: findRunningDirection(facts),
     awaitsAdoption: awaitsAdoption(facts),

@@ -1,11 +1,10 @@
 /** Sums up the status in one line, for the terminal and the page. Pure. */
 
-import type { Heading } from '#model/reports/headings.ts';
+import { codes, type Effect, getTitle } from '#model/reports/codes.ts';
 import type { Problem } from '#model/reports/problems.ts';
 import type { Direction } from '../../../../tasks/upgrade/decide/direction.ts';
 import { countText } from '../../shared/text.ts';
 import type { Warning } from '../facts.ts';
-import { titleOfProblem, titleOfWarning } from './titles.ts';
 
 export interface Verdict {
   /** `healthy` exactly if clients are served and there is no problem. */
@@ -23,6 +22,8 @@ export interface VerdictFacts {
   /** The most urgent first. */
   readonly problems: readonly Problem[];
   readonly warnings?: readonly Warning[];
+  /** Those of the cluster that fire. They are minutes behind it, so they do not change the level. */
+  readonly alarms?: readonly { readonly id: string }[] | undefined;
   /** The purpose of the lock, while its holder runs. */
   readonly operation?: string | undefined;
   /** Of that operation, if it changes the release. */
@@ -41,17 +42,7 @@ const words: Readonly<Record<Verdict['level'], string>> = {
 };
 
 /** What the status also reports while an operation restarts, adds or removes a member. */
-export const signsOfChange: readonly Heading[] = [
-  'adoption-pending',
-  'instance-not-reachable',
-  'instances-missing',
-  'member-leaving',
-  'member-missing',
-  'member-not-healthy',
-  'member-waiting-to-join',
-  'quorum-at-risk',
-  'surplus-members',
-];
+export const signsOfChange = [...codes].flatMap(([code, { isSignOfChange }]) => (isSignOfChange ? code : []));
 
 export function judgeVerdict(facts: VerdictFacts): Verdict {
   const level = judgeLevel(facts);
@@ -63,7 +54,7 @@ function judgeLevel(facts: VerdictFacts): Verdict['level'] {
   const { serves, problems, awaitsAdoption } = facts;
   if (awaitsAdoption || problems.some(({ heading }) => heading === 'bootstrap-failed')) return 'starting';
   if (serves === null) return 'unknown';
-  if (!serves) return 'down';
+  if (!serves || listWithEffect(facts, 'endpointsFail').some(({ isPartial }) => !isPartial)) return 'down';
   if (problems.length === 0) return 'healthy';
   return isPlannedChange(facts) ? 'changing' : 'degraded';
 }
@@ -76,14 +67,19 @@ function isPlannedChange({ operation, voters, problems }: VerdictFacts): boolean
   );
 }
 
-/** etcd's alarms, under which a cluster with a leader refuses writes. */
-const refusingWrites: readonly Heading[] = ['no-space', 'data-marked-as-corrupt'];
+function listWithEffect({ problems }: VerdictFacts, effect: Effect): readonly Problem[] {
+  return problems.filter(({ heading }) => codes.get(heading)?.effect === effect);
+}
 
-function describeClients({ serves, problems }: VerdictFacts): string {
-  if (serves === null) return 'it is not known whether clients are served';
-  if (!serves) return 'clients are not served';
-  const isReadOnly = problems.some(({ heading }) => refusingWrites.includes(heading));
-  return isReadOnly ? 'clients can read, but their writes fail' : 'clients are served';
+function describeClients(facts: VerdictFacts): string {
+  if (facts.serves === null) return 'it is not known whether clients are served';
+  if (!facts.serves) return 'clients are not served';
+  const [unserved] = listWithEffect(facts, 'endpointsFail');
+  if (unserved !== undefined)
+    return `clients${unserved.isPartial ? ' of the endpoints' : ''} are not served, because DNS leads to no serving member`;
+  return listWithEffect(facts, 'writesFail').length > 0
+    ? 'clients can read, but their writes fail'
+    : 'clients are served';
 }
 
 function describeServing(facts: VerdictFacts): string {
@@ -102,11 +98,14 @@ function describeOperation({ operation, direction = 'upgrade' }: VerdictFacts): 
   return [`${direction === 'upgrade' ? operation : `A ${direction}`} is running`];
 }
 
-function describeFindings({ problems, warnings = [] }: VerdictFacts): string {
+function describeFindings({ problems, warnings = [], alarms = [] }: VerdictFacts): string {
   const [first, ...others] = problems;
   const more = others.length === 0 ? '' : `, and ${countText(others.length, 'more problem')}`;
-  if (first !== undefined) return `${titleOfProblem(first)}${more}`;
+  if (first !== undefined) return `${getTitle(first.heading)}${more}`;
+  const firing = alarms.map(({ id }) => id).join(', ');
+  const found =
+    alarms.length === 0 ? 'No problems' : `${alarms.length === 1 ? 'An alarm fires' : 'Alarms fire'}: ${firing}`;
   const [warning, ...further] = warnings;
-  if (warning === undefined) return 'No problems';
-  return `No problems. Warning: ${titleOfWarning(warning)}${further.length === 0 ? '' : `, and ${further.length} more`}`;
+  if (warning === undefined) return found;
+  return `${found}. Warning: ${getTitle(warning.code)}${further.length === 0 ? '' : `, and ${further.length} more`}`;
 }

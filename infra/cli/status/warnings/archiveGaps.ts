@@ -3,9 +3,10 @@
 import { S3Client } from '@aws-sdk/client-s3';
 import { listGaps, listUnrestorablePeriods, type UnrestorablePeriod } from '#model/data/archiveGaps.ts';
 import type { ArchiveRecord } from '#model/formats/archive.ts';
+import { ownProgram, toRun } from '#model/reports/wayOut.ts';
 import { listBackups } from '../../../../tasks/recovery/history/bucket.ts';
 import { openListing } from '../../archive/bucket.ts';
-import type { StatusFacts, Warning } from '../facts.ts';
+import { type StatusFacts, toWarning, type Warning } from '../facts.ts';
 
 /** Lists the bucket only if the record has a gap. */
 export async function readUnrestorable(
@@ -22,6 +23,7 @@ export async function readUnrestorable(
 export function warnOfGaps({ unrestorable = [] }: StatusFacts): readonly Warning[] {
   if (unrestorable.length === 0) return [];
   const describe = ({ since, until }: UnrestorablePeriod) => `from ${since} to ${until ?? 'the next backup'}`;
-  const text = `the archive has begun again, so the times ${unrestorable.map(describe).join(', and ')} cannot be restored. The command backups lists the times that can`;
-  return [{ text, page: 'docs/archive.md#gaps' }];
+  const text = `the archive has restarted after a gap, so the times ${unrestorable.map(describe).join(', and ')} cannot be restored`;
+  const ways = [toRun('list the times that can be restored', ownProgram, 'backups')];
+  return [toWarning('times-not-restorable', { text, ways })];
 }

@@ -1,8 +1,8 @@
 /** Warns of recent crashes of etcd and of the agents, also if each restart has succeeded. Pure. */
 import { mostCountedCrashes, type RecentCrashes, recentHours } from '#model/process/crashes.ts';
-import type { Heading } from '#model/reports/headings.ts';
+import type { Heading } from '#model/reports/codes.ts';
 import { countText } from '../../shared/text.ts';
-import type { StatusFacts, Warning } from '../facts.ts';
+import { type StatusFacts, toWarning, type Warning } from '../facts.ts';
 
 type MemberCrashes = RecentCrashes & { readonly instanceId: string };
 
@@ -38,5 +38,5 @@ function describeCrashes(name: string, heading: Heading, members: readonly Membe
       : []),
     `The last crash was at ${new Date(newest.last.atMs).toISOString()} on ${newest.instanceId} (${newest.last.cause})`,
   ];
-  return [{ text: sentences.join('. '), page: `docs/runbook.md#${ofMemory > 0 ? 'memory-low' : heading}` }];
+  return [toWarning(ofMemory > 0 ? 'memory-low' : heading, sentences.join('. '))];
 }

@@ -1,7 +1,7 @@
 /** Finds what an operator should know about a cluster that works. Warnings do not change the exit code. Pure. */
 
 import { describeCloneAge, describeShortfalls, shortfallsReportedMs } from '#model/rules/restoredCluster.ts';
-import type { StatusFacts, Warning } from '../facts.ts';
+import { type StatusFacts, toWarning, type Warning } from '../facts.ts';
 import { announceRestarts } from '../problems/adoption.ts';
 import { warnOfLinks } from '../problems/brokenLinks.ts';
 import { warnOfAuthorityRotation } from '../problems/clientCertificates.ts';
@@ -48,29 +48,26 @@ export function warningsOf(facts: StatusFacts): readonly Warning[] {
 function ofLastStart({ dormant, group, at }: StatusFacts): readonly Warning[] {
   if (dormant?.resumedAt === undefined || Date.parse(at) - Date.parse(dormant.resumedAt) > shortfallsReportedMs)
     return [];
-  const reported = group.instances.flatMap(({ agent }) => agent?.problems.map(({ text }) => text) ?? []);
+  const reported = group.instances.flatMap(({ agent }) => agent?.problems.map(({ heading }) => heading) ?? []);
   const age = describeCloneAge(dormant.data);
-  const shortfalls = describeShortfalls(dormant)
-    .filter((text) => !reported.includes(text))
-    .map((text) => ({
-      text: `after the start at ${dormant.resumedAt}, ${text}`,
-      page: 'docs/archive.md#when-a-restore-has-succeeded',
-    }));
-  return age === null ? shortfalls : [{ text: age, page: 'docs/backup-and-restore.md#clone-a-cluster' }, ...shortfalls];
+  const unreported = (dormant.shortfalls ?? []).filter(({ heading }) => !reported.includes(heading));
+  const shortfalls = describeShortfalls({ ...dormant, shortfalls: unreported }).map((text) =>
+    toWarning('last-restore-incomplete', `after the start at ${dormant.resumedAt}, ${text}`),
+  );
+  return age === null ? shortfalls : [toWarning('clone-has-older-data', age), ...shortfalls];
 }
 
 function ofMemberList({ advertiseNames, bootstrap, group }: StatusFacts): readonly Warning[] {
   if (advertiseNames === undefined || bootstrap?.createdAt === undefined) return [];
-  const page = 'docs/addresses.md#clients-that-follow-the-member-list';
   if (!advertiseNames) {
     // Only a local cluster has loopback addresses, and programs cannot resolve its names.
     if (group.instances.some(({ address }) => address?.startsWith('127.'))) return [];
     const text =
       'the members advertise only their addresses, so a client that follows the member list, such as Vault, fails after a rotation. Recommended: set "advertiseNames": true, which restarts the members one at a time';
-    return [{ text, page }];
+    return [toWarning('names-not-advertised', text)];
   }
   const lacking = group.instances.filter(({ agent }) => agent?.member && agent.advertisedName === undefined);
   if (lacking.length === 0) return [];
   const ids = lacking.map(({ instanceId }) => instanceId).join(', ');
-  return [{ text: `advertiseNames is set, but no lasting name is advertised yet by ${ids}`, page }];
+  return [toWarning('names-not-advertised', `advertiseNames is set, but no DNS name is advertised yet by ${ids}`)];
 }

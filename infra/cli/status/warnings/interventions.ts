@@ -2,7 +2,7 @@
 import { describePause, type ScopedPause } from '#model/record/pause.ts';
 import { type Description, stepRemedy } from '../../../../agent/protocol.ts';
 import { durationText, table } from '../../shared/text.ts';
-import type { StatusFacts, Warning } from '../facts.ts';
+import { type StatusFacts, toWarning, type Warning } from '../facts.ts';
 
 /** Returns each pause once. An agent also knows one that was begun on its instance while DynamoDB was down. */
 export function listPauses(
@@ -21,7 +21,7 @@ export function describeWithheld(agents: readonly Description[], by: 'pause' | '
       .map(({ does, at, brakedUntil }) =>
         brakedUntil === undefined
           ? `without the pause, the agent of ${instanceId} would ${does}. That was first due at ${at}`
-          : `the agent of ${instanceId} would ${does}, but has done that too recently: its brake holds from ${at} until ${brakedUntil}`,
+          : `the agent of ${instanceId} would ${does}, but has done that too recently: its back-off lasts from ${at} until ${brakedUntil}`,
       ),
   );
 }
@@ -45,11 +45,8 @@ export function warnOfInterventions(facts: StatusFacts): readonly Warning[] {
   const pauses = listPauses(agents, facts.pauses);
   const ofPause = [...pauses.map(describePause), ...describeWithheld(agents, 'pause')];
   return [
-    ...ofPause.map((text) => ({ text, page: 'docs/runbook.md#paused' })),
-    ...[...describeWithheld(agents, 'brake'), ...describeWaits(agents)].map((text) => ({
-      text,
-      page: 'docs/runbook.md#remedy-waits',
-    })),
+    ...ofPause.map((text) => toWarning('paused', text)),
+    ...[...describeWithheld(agents, 'brake'), ...describeWaits(agents)].map((text) => toWarning('remedy-waits', text)),
   ];
 }
 
@@ -60,5 +57,5 @@ export function interventionLines(facts: StatusFacts): readonly string[] {
       interventions.recent.map(({ at, does, why }) => [at, instanceId, why ? `${does}: ${why}` : does]),
     )
     .sort(([a = ''], [b = '']) => b.localeCompare(a));
-  return rows.length === 0 ? [] : ['Last restarts and moves by the agents', ...table(rows), ''];
+  return rows.length === 0 ? [] : ['Last restarts and leadership transfers by the agents', ...table(rows), ''];
 }

@@ -7,9 +7,8 @@ import {
   largestFunctionMiB,
 } from '../../../../tasks/recovery/decide/functionMemory.ts';
 import { bytesText, durationText } from '../../shared/text.ts';
-import type { BackupSizes, StatusFacts, Warning } from '../facts.ts';
+import { type BackupSizes, type StatusFacts, toWarning, type Warning } from '../facts.ts';
 
-const page = 'docs/sizing.md';
 const dayMs = 86_400_000;
 /** With the default `restoreDays`, that costs about 85 dollars a month (docs/sizing.md). */
 const expensiveBytesPerDay = 250 * 1024 * mebibyte;
@@ -27,8 +26,8 @@ function warnOfUntestableBackup(backup: BackupSizes): readonly Warning[] {
   const size = sizeOfBackup(backup);
   const neededBytes = Math.max(estimateMemoryToRestore(size), estimateStorageToRestore(size));
   if (neededBytes <= largestFunctionMiB * mebibyte) return [];
-  const text = `the last backup has ${bytesText(size.databaseBytes)} of database and at least ${bytesText(size.logBytes)} of log, which is too much for a Lambda function. TestRestore and restore can fail, while recover works. After a bulk load, make another backup once etcd has taken a raft snapshot`;
-  return [{ text, page }];
+  const text = `the last backup has ${bytesText(size.databaseBytes)} of database and at least ${bytesText(size.logBytes)} of WAL, which is too much for a Lambda function. TestRestore and restore can fail, while recover works. After a bulk load, make another backup once etcd has taken a raft snapshot`;
+  return [toWarning('large-backups', text)];
 }
 
 function warnOfFrequentBackups({ at, bytes, logBytesSince }: BackupSizes, nowMs: number): readonly Warning[] {
@@ -38,5 +37,5 @@ function warnOfFrequentBackups({ at, bytes, logBytesSince }: BackupSizes, nowMs:
   const bytesPerDay = (bytes * dayMs) / everyMs;
   if (bytesPerDay < expensiveBytesPerDay) return [];
   const text = `at the write rate since the last backup, a backup of ${bytesText(bytes)} is due every ${durationText(everyMs)}. That adds up to ${bytesText(bytesPerDay)} a day to the archive. If the rate lasts, lower restoreDays or split the data between clusters`;
-  return [{ text, page }];
+  return [toWarning('large-backups', text)];
 }

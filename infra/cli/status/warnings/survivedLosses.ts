@@ -11,7 +11,7 @@ import {
 } from '#model/rules/layout.ts';
 import { assessCluster } from '../../../../tasks/cluster/decide/clusterPicture.ts';
 import { countText } from '../../shared/text.ts';
-import type { StatusFacts, Warning } from '../facts.ts';
+import { type StatusFacts, toWarning, type Warning } from '../facts.ts';
 import { operating } from '../problems/findProblems.ts';
 
 /** The field `survives` of `status --json`. A voter whose agent does not answer counts if another member reaches it. */
@@ -63,7 +63,7 @@ export function describeSurvival(facts: StatusFacts): string {
   if (survived === null) return 'not known: no quorum of healthy members has answered';
   const { members, anyZone } = survived;
   return [
-    describeLoss(members),
+    `${describeLoss(Math.max(1, members))}: ${formatAnswer(members > 0)}`,
     `of any zone: ${anyZone === null ? 'not known' : formatAnswer(anyZone)}`,
     ...describeRegionLosses(survived),
   ].join('; ');
@@ -76,8 +76,7 @@ function describeRegionLosses({ secondRegion, regions }: SurvivedLosses): readon
 }
 
 const formatAnswer = (isTrue: boolean): string => (isTrue ? 'yes' : 'no');
-const describeLoss = (members: number): string =>
-  `the loss of ${members === 0 ? 'no member' : countText(members, 'member')}`;
+const describeLoss = (members: number): string => `the loss of ${countText(members, 'member')}`;
 
 export function warnOfLayout(facts: StatusFacts): readonly Warning[] {
   const now = judgeVoters(facts);
@@ -88,7 +87,7 @@ export function warnOfLayout(facts: StatusFacts): readonly Warning[] {
   const findings: string[] = [];
   if (now.spareVoters < intended.spareVoters)
     findings.push(
-      `the cluster now survives ${describeLoss(now.spareVoters)}, and should survive ${describeLoss(intended.spareVoters)}`,
+      `the cluster should survive ${describeLoss(intended.spareVoters)}, but now ${describeLoss(now.spareVoters + 1)} stops it`,
     );
   // Without a spare voter, every zone is critical.
   if (now.spareVoters > 0 && intended.criticalZones.length === 0)
@@ -103,7 +102,7 @@ export function warnOfLayout(facts: StatusFacts): readonly Warning[] {
   findings.push(...listUnbalancedUnderLock(facts, now.voters));
   if (findings.length === 0) return [];
   const text = `${findings.join('; ')}. ${adviseOnLayout(facts, now, planned.length)}`;
-  return [{ text, page: 'docs/commands.md#survived-losses' }];
+  return [toWarning('less-redundancy', text)];
 }
 
 /** Returns a finding for each region in which Auto Scaling would move a member, if the lock did not forbid that. */

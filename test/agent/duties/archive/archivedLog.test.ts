@@ -78,7 +78,7 @@ test.each([
   await after(59_999 - behindMs);
   expect(state()).toEqual([59_999]);
   await after(1);
-  expect(state()).toEqual([60_000, expect.stringMatching(/^archive-late: .*: its log has no backup yet$/)]);
+  expect(state()).toEqual([60_000, expect.stringMatching(/^archive-late: .*: its WAL has no backup yet$/)]);
 });
 
 test('a log that cannot be read is reported after a minute, and does not end the archive', async () => {

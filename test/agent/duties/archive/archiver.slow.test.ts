@@ -132,7 +132,7 @@ test('nothing can be restored before there is a backup', async () => {
   await leader.after(59);
   expect([leader.behindMs(), problems]).toEqual([59_000, []]);
   await leader.after(1);
-  expect(problems).toEqual([{ heading: 'archive-late', text: expect.stringContaining('its log has no backup yet') }]);
+  expect(problems).toEqual([{ heading: 'archive-late', text: expect.stringContaining('its WAL has no backup yet') }]);
   hasBackup = true;
   await leader.after(1);
   expect([leader.behindMs(), problems]).toEqual([0, []]);

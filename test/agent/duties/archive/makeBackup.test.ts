@@ -113,7 +113,7 @@ test('a backup without an archive says so, and is not locked by default', async 
 
 test.each([
   [10_000, 'log'],
-  [10_001, 'this member has not received entry 40 of the log yet'],
+  [10_001, 'this member has not received entry 40 of the WAL yet'],
 ])('a backup waits 10 s for the last archived entry: after %i ms, %s', async (waitedMs, outcome) => {
   fakeOnly(['performance']);
   const behind = jest.fn(() => raftStatus);
@@ -218,7 +218,9 @@ test('the leader reports a failed restore test, although an earlier one has just
   });
   await backups.round();
   const text = expect.stringContaining('it lacks the entry 7');
-  expect(context.reports.all()).toEqual([{ text, heading: 'restore-test-failed' }]);
+  expect(context.reports.all()).toMatchObject([
+    { text, heading: 'restore-test-failed', ways: [{ machine: 'TestRestore' }] },
+  ]);
 });
 
 test('a failed backup keeps the last one, ends its claim, and is left to the others for a while', async () => {

@@ -355,7 +355,7 @@ test.each<[string, Parameters<typeof raised>, string]>([
   [
     'stay if the database lacks the last write',
     [to, { written: 41 }],
-    `${runs} 662 s, put, install 3.5.36, reported: the database ends at revision 40, and the log at 41`,
+    `${runs} 662 s, put, install 3.5.36, reported: the database ends at revision 40, and the WAL at 41`,
   ],
   [
     'stay without etcdutl',

@@ -81,7 +81,7 @@ test('a member starts without the record, but not without its certificates or af
   expect(await outcome()).toContain('there are no certificates yet: throttled');
   expect(await outcome()).toBe('/releases/3.6.17/etcd');
   writeFileSync(markersOnRoot(layout.state).storedData.path, '');
-  expect(await outcome()).toMatch(/^leaving: the data of this member is stored/);
+  expect(await outcome()).toMatch(/^leaving: the data of this member is the final backup/);
 });
 
 test('a member that RecoverCluster replaces starts only after that operation has ended', async () => {

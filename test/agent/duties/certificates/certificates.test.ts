@@ -269,17 +269,17 @@ test('certificates that are not renewed are a problem before they expire, with t
   expect(own.problems()).toEqual([]);
   nowMs += dayMs;
   await own.ensure();
-  expect(own.problems()).toEqual([
+  expect(own.problems()).toMatchObject([
     {
       text: expect.stringMatching(
-        /^the certificates of i-1 end at \d{4}-.*rejected the request: notInCluster: i-1 is not in the group$/,
+        /^the certificates of i-1 expire at \d{4}-.*rejected the request: notInCluster: i-1 is not in the group$/,
       ),
       heading: 'certificates-not-renewed',
       code: 'other',
     },
   ]);
   nowMs += 3 * dayMs;
-  expect(own.problems()[0]?.text).toMatch(/^i-1 refuses new connections of clients and members: .* ended at \d{4}-/);
+  expect(own.problems()[0]?.text).toMatch(/^i-1 refuses new connections of clients and members: .* expired at \d{4}-/);
   refuses = null;
   await own.ensure();
   expect(own.problems()).toEqual([]);
@@ -321,9 +321,9 @@ test('certificates with a lifetime of minutes are no problem while they are rene
   const at = (nowMs: number, failure: string | null) =>
     notRenewedProblem({ name: 'i-1', validity: { notBeforeMs: 0, notAfterMs: 580_000 }, nowMs, failure })?.text;
   expect(at(347_999, 'refused')).toBeUndefined();
-  expect(at(348_001, 'refused')).toContain('end at 1970-01-01T00:09:40.000Z');
+  expect(at(348_001, 'refused')).toContain('expire at 1970-01-01T00:09:40.000Z');
   expect(at(579_999, null)).toBeUndefined();
-  expect(at(580_000, null)).toContain('ended at 1970-01-01T00:09:40.000Z');
+  expect(at(580_000, null)).toContain('expired at 1970-01-01T00:09:40.000Z');
 });
 
 test('the key of the old CA that release 1.4 has stored is removed, also without the signer', async () => {

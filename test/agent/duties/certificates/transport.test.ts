@@ -140,7 +140,7 @@ test('certificates of a wanted authority are requested only if needed, and those
   const { transport, certificates } = agent('tls');
   await transport.obtain(signedBy('a'));
   expect([certificates.ensure.mock.calls, certificates.renew.mock.calls, await schemes()]).toEqual([[[]], [], 'https']);
-  await expect(transport.obtain(signedBy('b'))).rejects.toThrow('another authority than requested');
+  await expect(transport.obtain(signedBy('b'))).rejects.toThrow('another CA than requested');
   certificates.onDisk.mockReturnValue(null);
   certificates.renew.mockImplementation(async () => void certificates.onDisk.mockReturnValue(signedBy('b')));
   await transport.obtain(signedBy('b'));

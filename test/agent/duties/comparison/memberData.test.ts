@@ -289,7 +289,7 @@ describe('the agent of the member that differs', () => {
     ['an operation holds the lock', () => (world.lockHolder = 'arn:up'), /arn:up holds the lock/],
     ['another was replaced today', () => (world.claimedBy = 'x'), /i-x was at 2026-01-01T00:00:00Z; terminate i-c/],
     ['the last comparison did not confirm it', () => (world.result = same), /did not confirm/],
-    ['it is the leader', () => (world.leaderId = 'c'), /it leads, and hands over first/],
+    ['it is the leader', () => (world.leaderId = 'c'), /it leads, and transfers the leadership first/],
     ['its data cannot be uploaded', () => (world.uploadFails = true), /S3 does not answer/],
   ])('removes nothing if %s, and reports why', async (_, arrange, reason) => {
     arrange();

@@ -113,7 +113,7 @@ test.each([
 test('a failure is reported, and does not affect the own names', async () => {
   const { world, route53, reported } = names(ofOld);
   const stale = (why: string) =>
-    report({ text: `the names below v1.example.org are not up to date: ${why}`, code: 'namesNotUpdated' });
+    report({ text: `the DNS records below v1.example.org are not up to date: ${why}`, code: 'namesNotUpdated' });
   expect(await reported(facts('serving', { healthy: false }))).toEqual(stale('no member serves clients'));
   route53.mockRejectedValueOnce(new Error('throttled'));
   expect(await reported(facts('serving'))).toEqual(stale('throttled'));
@@ -136,7 +136,9 @@ test('after the adoption, an idle cluster reads the zone less than twice a minut
 
 test('from the removal on, a change by something else is corrected and reported for an hour', async () => {
   const { world, audit, reported } = names({ ...ofNew, ...ofOld });
-  const text = expect.stringContaining('something else had changed the names below v1.example.org to 10.9.0.1, and');
+  const text = expect.stringContaining(
+    'something else had changed the DNS records below v1.example.org to 10.9.0.1, and',
+  );
   expect(await reported(facts('removing'))).toEqual(report({ text }));
   expect([world.changes, audit.mock.calls]).toMatchObject([['UPSERT etcd-server'], [[{ why: text }]]]);
   world.sets = ofNew;

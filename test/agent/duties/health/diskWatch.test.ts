@@ -16,7 +16,8 @@ async function watched(
   const upTo = (name: string, bound: number) =>
     synced.filter(([id, ms]) => id === name && ms > 0 && ms <= bound).length;
   const listed = [...'abcl'].map((id) => ({ id, name: id, peerUrls: [`http://${id}:2380`], isLearner: id === 'l' }));
-  const readAndWrite = error === '' ? ({ ok: true } as const) : ({ ok: false, error } as const);
+  const readAndWrite =
+    error === '' ? ({ ok: true } as const) : ({ ok: false, error, isTimeout: error.startsWith('no answer') } as const);
   const observation = { status: { serverVersion, readAndWrite }, member: { id: 'a', isLeader } };
   /** In an idle cluster, only the health check causes fsyncs. */
   async function observe() {

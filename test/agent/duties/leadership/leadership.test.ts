@@ -52,7 +52,7 @@ const readClusterView = async (): Promise<ClusterView> => ({
 
 function observationOf(name: Name): Observation {
   const hangs = disks[leader] === null;
-  const readAndWrite = hangs ? ({ ok: false, error: 'no answer within 1500 ms' } as const) : ({ ok: true } as const);
+  const readAndWrite = hangs ? ({ ok: false, error: 'no answer', isTimeout: true } as const) : ({ ok: true } as const);
   return partly({
     status: { serverVersion: '3.5.36', readAndWrite },
     member: { id: name, isLeader: name === leader },
@@ -148,7 +148,7 @@ describe('a leader whose disk takes 700 ms', () => {
     await pass(10);
     const [first] = reportsOf('a');
     expect(first).toContain('the disk of i-a is slow: fsync takes up to 1024 ms (p99), that of other members 4 ms');
-    expect(first).toContain('the leadership was moved to i-c');
+    expect(first).toContain('the leadership was transferred to i-c');
     await pass(60);
     expect(reportsOf('a')).toEqual([first]);
     disks.a = 4;

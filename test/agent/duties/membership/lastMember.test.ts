@@ -54,10 +54,10 @@ describe('a member without a quorum', () => {
 
 describe('the last member', () => {
   test.each<[string, object, string, string]>([
-    ['goes if no member is wanted', { ...noView, unwanted: true }, 'go', 'is stored for its next start'],
+    ['goes if no member is wanted', { ...noView, unwanted: true }, 'go', 'is uploaded for its next start'],
     ['stays if members are wanted again', { ...noView, unwanted: false }, 'wait', 'no longer 0'],
     ['stays if another member answers', { state: {} }, 'wait', 'no longer 0'],
-    ['stays if the capacity is unknown', noView, 'wait', 'not stored in the bucket: no member answers'],
+    ['stays if the capacity is unknown', noView, 'wait', 'has not uploaded the final backup: no member answers'],
   ])('%s', async (_, view, action, reason) => {
     const step = await storeLastMember(parts({ readClusterView: inOrder(view) }));
     expect(step).toEqual({ action, reason: expect.stringContaining(reason) });
@@ -81,7 +81,7 @@ describe('the last member', () => {
     expect((await storeLastMember(context)).action).toBe('wait');
     expect(await storeLastMember(context)).toEqual({
       action: 'go',
-      reason: expect.stringMatching(/copies\/i-2. Start RecoverCluster/),
+      reason: expect.stringMatching(/copies\/i-2. Only a recovery/),
     });
     expect(audit).toHaveBeenCalledTimes(1);
   });

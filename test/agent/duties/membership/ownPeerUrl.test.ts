@@ -133,7 +133,9 @@ describe('in every round', () => {
     await round();
     expect(reports.all()).toEqual([]);
     for (const _ of [2, 3]) await round();
-    expect(reports.all()).toEqual([{ heading: 'wrong-peer-url', text: expect.stringMatching(/:2379.*an execution/) }]);
+    expect(reports.all()).toMatchObject([
+      { heading: 'wrong-peer-url', member: 'i-1', text: expect.stringMatching(/:2379.*an execution/) },
+    ]);
     own.peerUrls = [right];
     await round();
     expect(reports.all()).toEqual([]);

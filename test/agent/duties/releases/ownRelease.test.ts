@@ -19,7 +19,9 @@ test('a release that was deleted while etcd runs is installed again, or reported
   there.clear();
   install.mockRejectedValueOnce(new Error('AccessDenied'));
   await keepReleaseInstalled(context);
-  expect(reports.all()).toEqual([{ heading: 'release-unavailable', text: expect.stringContaining('AccessDenied') }]);
+  expect(reports.all()).toMatchObject([
+    { heading: 'release-unavailable', member: 'i-1', text: expect.stringContaining('AccessDenied') },
+  ]);
   await keepReleaseInstalled(context);
   expect([[...there], reports.all()]).toEqual([['3.5.36'], []]);
 });

@@ -214,7 +214,7 @@ describe('the release of the last deployment', () => {
     await expect(round(false)).rejects.toThrow(message);
     expect([written(), end.mock.calls]).toEqual([[], []]);
     const text = expect.stringMatching(`^the agent release ${wanted.slice(0, 12)} of .* fetched by i-1.*${message}`);
-    expect(reports.all()).toEqual([{ text, heading: 'agent-release-failed' }]);
+    expect(reports.all()).toEqual([{ text, heading: 'agent-release-failed', member: 'i-1' }]);
     record.lock.mockResolvedValue({ holder: 'upgrade-1' });
     await round(false);
     expect(reports.all()).toEqual([]);

@@ -163,7 +163,7 @@ test('a brake holds for the next agent and is reported, with the restarts and th
   const stop = { purpose: 'hung', facts: { ownId: '1', members }, why: 'it is stopped' } as const;
   expect([await first.interventions.clearStop(stop), await first.interventions.clearStop(stop)]).toEqual([null, null]);
   const { interventions } = startAgent('i-1', first.state);
-  expect(await interventions.clearStop(stop)).toContain('brake');
+  expect(await interventions.clearStop(stop)).toContain('back-off');
   expect(interventions.report()).toMatchObject({
     withheld: [{ brakedUntil: '2027-01-01T00:01:00.000Z' }],
     recent: [{ why: 'it is stopped' }, { why: 'it is stopped' }],

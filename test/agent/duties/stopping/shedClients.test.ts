@@ -34,7 +34,7 @@ const { createMemberHealth } = await import('../../../../agent/duties/health/mem
 const { createShedding } = await import('../../../../agent/duties/stopping/shedClients.ts');
 
 const cutOff = { memberId: '1', clusterId: 'c', term: 2, commit: 100, revision: null, leaderId: null as string | null };
-const timeout = 'no answer within 1500 ms';
+const timeout = 'etcdserver: request timed out';
 
 /** The member stands still without a leader, while i-2 commits an entry a second. */
 const usual = {
@@ -138,7 +138,8 @@ function sickMember(changes: Partial<World> = {}) {
     }),
     async observe() {
       const { serverVersion, error } = world;
-      const readAndWrite = error === null ? ({ ok: true } as const) : ({ ok: false, error } as const);
+      const readAndWrite =
+        error === null ? ({ ok: true } as const) : ({ ok: false, error, isTimeout: error === timeout } as const);
       return {
         pid: supervisor.pid,
         status: { serverVersion, readAndWrite },
@@ -324,7 +325,7 @@ test.each<[string, Partial<World>]>([
   ['answers nothing, but writes to its database', { writesDatabase: true }],
 ])('a busy etcd that %s is left to its load', async (_, changes) => {
   const { restart, runAgent } = sickMember({ ...inState('R'), ...changes });
-  expect(describeDiagnosis('i-1', await runAgent(900))).toContain('its clients load it');
+  expect(describeDiagnosis('i-1', await runAgent(900))).toContain('its clients overload it');
   expect(restart).not.toHaveBeenCalled();
 });
 

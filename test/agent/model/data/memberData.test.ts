@@ -155,8 +155,12 @@ describe('a member with other data', () => {
   test.each([
     ['is removed after 3 comparisons', {}, { action: 'remove' }],
     ['not after 2', { finding: { ...facts.finding, times: 2 } }, wait('2 of 3 comparisons have found the difference')],
-    ['not while it leads', { leaderId: 'id-b' }, wait('it leads, and hands over first')],
-    ['not right after another change', { sinceChangeMs: 4_999 }, wait('the last membership change has to settle')],
+    ['not while it leads', { leaderId: 'id-b' }, wait('it leads, and transfers the leadership first')],
+    [
+      'not right after another change',
+      { sinceChangeMs: 4_999 },
+      wait('the last membership change was only seconds ago'),
+    ],
   ])('%s', (_, more, decision) => expect(decideReplacement({ ...facts, ...more })).toEqual(decision));
 
   test.each([

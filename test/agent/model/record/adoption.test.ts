@@ -106,7 +106,7 @@ describe('the next removal', () => {
 
   test('keeps the quorum, and waits for the last change', () => {
     expect(next('o1* o2- o3- n1 n2', 'new', {}, 1)).toContain('without n1, the quorum would be lost');
-    expect(next('o1 n1* n2 n3', 'old', { sinceChangeMs: 4_999 })).toContain('has to settle');
+    expect(next('o1 n1* n2 n3', 'old', { sinceChangeMs: 4_999 })).toContain('only seconds ago');
   });
 });
 

@@ -33,7 +33,7 @@ test('stored data supersedes that of all members but its source and the claimant
 
 describe('a new instance', () => {
   test.each<[string, Partial<ResumeFacts>, string, string]>([
-    ['claims the data', {}, 'claim', 'i-old stored at 2026-01-01'],
+    ['claims the data', {}, 'claim', 'i-old saved at 2026-01-01'],
     [
       'starts with the data that it has claimed',
       { record: { ...record, claim: { ...claim, instanceId: 'i-1' } } },

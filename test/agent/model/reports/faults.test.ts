@@ -1,9 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from '@jest/globals';
-import { getHeading } from '#model/reports/codes.ts';
+import { codes, getHeading } from '#model/reports/codes.ts';
 import { Fault, faults, formatFault, isFaultName } from '#model/reports/faults.ts';
-import { headings } from '#model/reports/headings.ts';
 import { runbookAnchors } from '../../../runbook.ts';
 
 const project = join(import.meta.dirname, '../../../..');
@@ -46,7 +45,9 @@ describe('a fault', () => {
 
   test('has its own heading, and every heading that the sources name exists', () => {
     expect(new Set(runbookAnchors).size).toBe(runbookAnchors.length);
-    expect(runbookAnchors).toEqual(expect.arrayContaining([...headings]));
+    expect(runbookAnchors).toEqual(
+      expect.arrayContaining([...codes].flatMap(([code, { heading = code, page }]) => (page ? [] : heading))),
+    );
     const named = [...sources.matchAll(/docs\/runbook\.md#([a-z-]+)/g)].map(([, slug]) => slug);
     expect(named.filter((slug) => slug !== undefined && !runbookAnchors.includes(slug))).toEqual([]);
   });

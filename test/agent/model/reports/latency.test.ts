@@ -97,16 +97,16 @@ describe('a disk', () => {
 });
 
 test('a rejection is not a timeout', () => {
-  expect(isTimeout('https://10.0.0.1:2379/etcdserverpb.KV/Put: no answer within 1500 ms')).toBe(true);
-  expect(isTimeout('/kv/put: 400 etcdserver: request timed out')).toBe(true);
-  expect(isTimeout('/kv/put: 400 etcdserver: mvcc: database space exceeded')).toBe(false);
-  expect(isTimeout('https://10.0.0.1:2379: certificate has expired')).toBe(false);
+  expect(isTimeout(Object.assign(new Error('reworded'), { isLate: true }))).toBe(true);
+  expect(isTimeout(new Error('/kv/put: 400 etcdserver: request timed out'))).toBe(true);
+  expect(isTimeout(new Error('/kv/put: 400 etcdserver: mvcc: database space exceeded'))).toBe(false);
+  expect(isTimeout(new Error('https://10.0.0.1:2379: certificate has expired'))).toBe(false);
 });
 
 test('the problem names the disk and the result for the leadership', () => {
   const disk = { name: 'i-1', fsyncMs: 1_024, othersMs: 4, leads: false, movedTo: 'i-2' };
   expect(describeSlowDisk(disk).text).toBe(
-    'the disk of i-1 is slow: fsync takes up to 1024 ms (p99), that of other members 4 ms; the leadership was moved to i-2. Replace the instance, or give its volume more throughput',
+    'the disk of i-1 is slow: fsync takes up to 1024 ms (p99), that of other members 4 ms; the leadership was transferred to i-2. Replace the instance, or give its volume more throughput',
   );
   expect(describeSlowDisk({ ...disk, leads: true }).text).toContain('every write waits for its disk');
   expect(describeSlowDisk({ ...disk, fsyncMs: null }).text).toContain('i-1 does not answer its own requests in time');

@@ -160,9 +160,9 @@ describe('a cluster', () => {
 
   test('counts a dead member once, even if a second finding says that it cannot be removed', () => {
     const findings: ClusterMetricFacts['findings'] = [
-      { kind: 'deadMember', text: 'the instance of i-0000000a is gone' },
-      { kind: 'deadMember', text: 'i-0000000a cannot be removed: i-0000000b is down' },
-      { kind: 'deadMember', text: 'the instance of i-0000000c is gone' },
+      { kind: 'deadMember', text: 'reworded', memberId: 'a' },
+      { kind: 'deadMember', text: 'reworded again', memberId: 'a' },
+      { kind: 'deadMember', text: 'reworded', memberId: 'c' },
       { kind: 'memberMissing', text: '1 of 3 members' },
     ];
     const values = { DeadMembers: 2, TooFewMembers: 1, SurplusMembers: 0, LateNewMembers: 0 };

@@ -113,7 +113,9 @@ describe('housekeeping', () => {
 
   test('names a late member of this cluster by its id and its URLs if it has not started', () => {
     const text = 'the member id-x (http://x:2380, not started yet) was added over 120 s ago and is not a voter yet';
-    expect(keep([...ours, member('x', { name: '', ...down })]).findings).toEqual([{ kind: 'lateNewMember', text }]);
+    expect(keep([...ours, member('x', { name: '', ...down })]).findings).toEqual([
+      { kind: 'lateNewMember', text, memberId: 'id-x' },
+    ]);
   });
 
   test('still removes a dead member of this cluster', () => {

@@ -173,7 +173,7 @@ describe('a leader with a slow disk', () => {
     expect(successors(slow({ members: split.map((one) => ({ ...one, isLearner: one.id !== 'a' })) }))).toContain(
       'no other',
     );
-    expect(successors(slow({ version: '3.2.32' }))).toContain('etcd 3.2.32 cannot move the leadership');
+    expect(successors(slow({ version: '3.2.32' }))).toContain('etcd 3.2.32 cannot transfer the leadership');
   });
 
   test('that was elected again does not hand over twice within 15 s', () => {
@@ -281,7 +281,7 @@ describe('a member whose agent is silent', () => {
     const view = partly<ClusterView>({ state: { members, leaderId: 'd', version: '3.5.36' } });
     expect(decideRestartStep('settings', view, { instanceId: 'i-d', handedOver: false })).toMatchObject({
       action: 'wait',
-      reason: expect.stringContaining('silent'),
+      reason: expect.stringContaining('not respond'),
     });
     const start = (version: string) => ({ version, arguments: [] });
     const upgrade = {

@@ -142,7 +142,7 @@ describe('a new member', () => {
     ['one silent voter from stored data', { ...old, members: [down('a')], restartedBy: 'a' }, 'wait', 'not safe now'],
     ['stored data and a silent voter', { ...old, members: [a, down('b')], restartedBy: 'a' }, 'wait', 'not safe now'],
     ['one voter from 3.4 on', { members: [a] }, 'add', 'added as a learner'],
-    ['a recent change', early, 'wait', 'has to settle'],
+    ['a recent change', early, 'wait', 'only seconds ago'],
     [
       'another member of its identity',
       { members: [a, member('new')] },
@@ -238,7 +238,7 @@ describe('a member that leaves', () => {
     ['not as one of three if 5 are wanted', { wanted: 5 }, 'wait', 'only 2 of 5 members would remain'],
     ['not as one of two if 3 are wanted', { members: [a, b] }, 'wait', 'only 1 of 3 members would remain'],
     ['if the third one is missing in the other region', { members: [a, b], hasPlace: false }, 'remove', 'a leaves'],
-    ['too soon', { sinceChangeMs: 4_999 }, 'wait', 'has to settle'],
+    ['too soon', { sinceChangeMs: 4_999 }, 'wait', 'only seconds ago'],
     ['at once as a learner', { sinceChangeMs: 0, members: [learner('a'), b, c] }, 'remove', 'a leaves'],
   ])('%s', (_what, facts, action, reason) => {
     const decision = decideLeave(leaving(facts));

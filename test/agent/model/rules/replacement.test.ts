@@ -79,7 +79,7 @@ describe('data of an etcd that fails at each start', () => {
     ],
     ['is replaced 10 s after a change', { sinceChangeMs: 10_000 }, null],
     ['is replaced as a learner', { members: [member('a', { isLearner: true }), member('b')] }, null],
-    ['is kept for 10 s after a change', { sinceChangeMs: 9_999 }, /has to settle/],
+    ['is kept for 10 s after a change', { sinceChangeMs: 9_999 }, /only seconds ago/],
   ])('%s', (_, facts, reason) => {
     const found = whyClusterKeepsData('a', { ...around, ...facts });
     if (reason === null) expect(found).toBeNull();

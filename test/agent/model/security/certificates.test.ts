@@ -8,8 +8,8 @@ test('a certificate is renewed from half of its lifetime on', () =>
   expect([149_999, 150_000].map((nowMs) => isRenewalDue(validity, nowMs))).toEqual([false, true]));
 
 const end = '1970-01-01T00:03:20.000Z';
-const ends = `the certificates of i-1 end at ${end}, and from then on it refuses clients and members`;
-const ended = `i-1 refuses new connections of clients and members: its certificates ended at ${end}`;
+const ends = `the certificates of i-1 expire at ${end}, and from then on it refuses clients and members`;
+const ended = `i-1 refuses new connections of clients and members: its certificates expired at ${end}`;
 const untried = 'the agent has not tried since its start, and does so within a minute';
 test.each([
   ['is not reported with 40 % of the lifetime left', 160_000, 'denied', null],
@@ -19,7 +19,14 @@ test.each([
   ['is reported after the end even without an attempt', 200_000, null, `${ended}. They were not renewed: ${untried}`],
 ])('a missing renewal %s', (_rule, nowMs, failure, text) => {
   const code = text?.startsWith(ended) ? 'certificatesEnded' : 'other';
-  const problem = text && { text, heading: 'certificates-not-renewed', code };
+  const problem = text && {
+    text,
+    heading: 'certificates-not-renewed',
+    code,
+    member: 'i-1',
+    since: end,
+    cause: failure ?? expect.any(String),
+  };
   expect(notRenewedProblem({ name: 'i-1', validity, nowMs, failure })).toEqual(problem);
 });
 

@@ -22,7 +22,7 @@ test.each<[Partial<RunningCluster>, readonly string[]]>([
   [{ clusterVersion: '3.4.0', transport: { settled: 'plain', moving: false } }, ['without TLS', 'version is 3.4.0']],
   [{ transport: { settled: 'both', moving: false } }, ['without TLS']],
   [{ transport: { settled: 'tls', moving: true } }, ['without TLS']],
-  [{ adoption: partly<AdoptionRecord>({ phase: 'joining' }) }, ['Complete AdoptCluster']],
+  [{ adoption: partly<AdoptionRecord>({ phase: 'joining' }) }, ['Complete the adoption']],
 ])('a cluster with %j has no declared users because of %j', (running, reasons) => {
   const texts = listObstaclesToUsers({ ...fit, ...running }).map(({ text }) => text);
   expect(texts).toEqual(reasons.map((reason) => expect.stringContaining(reason)));

@@ -45,9 +45,9 @@ test('the entry that disables auth is the last one, and is committed', async () 
 
 test('a single missing entry is an error', async () => {
   writeIn(dataDir, `wal/${logName(1, 6)}`, logFile([metadata, entry(1, 6), entry(1, 8)], true));
-  await expect(prepare()).rejects.toThrow('the log lacks the entry 7');
+  await expect(prepare()).rejects.toThrow('the WAL lacks the entry 7');
 });
 
 test('a data directory without a log is an error', async () => {
-  await expect(prepare({ dataDir: join(dataDir, 'empty') })).rejects.toThrow('empty/member/wal holds no log');
+  await expect(prepare({ dataDir: join(dataDir, 'empty') })).rejects.toThrow('empty/member/wal holds no WAL');
 });

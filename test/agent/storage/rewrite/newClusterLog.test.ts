@@ -137,7 +137,7 @@ test('a membership change that a snapshot of the leader has replaced does not co
 
 test('a log with a gap is rejected and stays unchanged', async () => {
   log(name(3, 9), metadata, write(1, 9, 'x'), hardState(1, 9));
-  await expect(prepare()).rejects.toThrow('the log lacks the entry 1');
+  await expect(prepare()).rejects.toThrow('the WAL lacks the entry 1');
   expect(filesIn('wal')).toEqual([name(3, 9)]);
 });
 

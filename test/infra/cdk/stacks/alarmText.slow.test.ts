@@ -9,7 +9,7 @@ import { inTwoRegions } from '../synthesized.ts';
 
 const stackIn = (region: string) => new Stack(undefined, 'Cluster', { env: { region } });
 const textOf = (region: string, settings: object) =>
-  alarmText(stackIn(region), parseSettings({ cluster: 'orders', ...settings }), 'no member has a leader', 'no-leader');
+  alarmText(stackIn(region), parseSettings({ cluster: 'orders', ...settings }), 'NoLeader', 'no member has a leader');
 
 test('an alarm links to its heading in the runbook of the operators', () => {
   const text = textOf('eu-west-1', { runbookUrl: 'https://git.example.org/etcd/runbook.md' });

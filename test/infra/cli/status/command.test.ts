@@ -77,3 +77,24 @@ test('--json has the verdict and the voters beside its earlier fields', async ()
     verdict: { level: 'healthy' },
   });
 });
+
+test.each(['pipe', 'terminal'] as const)('a %s is not told "no problems" beside an alarm that fires', async (where) => {
+  const on = [{ id: 'QuorumAtRisk', name: 'n', problem: 'at risk', heading: 'quorum-at-risk', since: healthy.at }];
+  const { code, stdout } = await runStatus({ alarms: { on, unread: [] }, advertiseNames: false }, where);
+  expect(stdout).not.toMatch(/no problem/i);
+  expect(stdout).toMatch(/^Healthy: clients are served.*QuorumAtRisk/m);
+  expect(code).toBe(0);
+});
+
+test('--json has the code and the ways of each problem and warning', async () => {
+  const facts = { adoption: 'joining', advertiseNames: false } as const;
+  const { problems, warnings } = JSON.parse((await runStatus(facts, 'pipe', '--data folder --json')).stdout);
+  const ways = [{ machine: 'AdoptCluster', command: expect.stringMatching(/ adopt .*--resume$/) }];
+  expect(problems).toMatchObject([{ code: 'adoption-pending', heading: 'adoption-pending', ways }]);
+  expect(warnings).toMatchObject([{ code: 'names-not-advertised', page: expect.stringMatching(/^docs/), ways: [] }]);
+});
+
+test.each(['pipe', 'terminal'] as const)('a %s gets a way out as a command on a line of its own', async (where) => {
+  const { stdout } = await runStatus({ adoption: 'joining' }, where);
+  expect(stdout).toMatch(/^ +npx etcd-appliance adopt --data \S*folder --resume$/m);
+});

@@ -1,7 +1,9 @@
 /** The status on a terminal. */
+
 import { expect, test } from '@jest/globals';
 import type { RecordSet } from '#model/dns/dnsRecords.ts';
 import type { LockRecord, UpgradeRecord } from '#model/record/record.ts';
+import { toStart } from '#model/reports/wayOut.ts';
 import { outcomeText } from '../../../../../infra/cli/shared/form.ts';
 import type { StatusFacts } from '../../../../../infra/cli/status/facts.ts';
 import { statusOutcome } from '../../../../../infra/cli/status/print/terminalView.ts';
@@ -11,10 +13,14 @@ import { agent, healthy, instance } from '../healthy.ts';
 import { changeAgents, inRegions, isAtHome, seeOnlyHome } from '../inRegions.ts';
 
 test('the members have a header, and the problems stand above the verdict, with commands', () => {
-  const problem = { text: 'the quorum is lost: start RecoverCluster', heading: 'no-leader' } as const;
+  const problem = {
+    text: 'the quorum is lost',
+    heading: 'no-leader',
+    ways: [toStart('go on', 'RecoverCluster')],
+  } as const;
   const text = outcomeText(statusOutcome(healthy, [problem], (command) => command));
   expect(text).toMatch(/\n {2}member +region +instance +role +etcd +health\n.* i-\w+ +(leader|follower) .* healthy\n/);
-  expect(text).toMatch(/run 'recover'\.\n.* runbook no-leader\n\nDegraded: clients are served.* No leader\.\n$/);
+  expect(text).toMatch(/To go on:\n +recover\n.* runbook no-leader\n\nDegraded: clients are served.* No leader\.\n$/);
 });
 
 function shown(changes: Partial<StatusFacts>, isVerbose = false): string {
@@ -128,12 +134,12 @@ test('only --verbose lists the records that differ', () => {
   expect(shown({ dns })).toContain(dns.reason);
 });
 
-test('a member behind a broken link is cut off, and not unhealthy', () => {
+test('a member behind a broken link is partitioned, and not unhealthy', () => {
   const health = { verdict: 'unhealthy', reasons: ['sees no leader'] } as const;
   const facts = changeAgents(healthy, {
     1: { peerPorts: { 1: 'open', 2: 'open', 3: 'closed' } },
     2: { peerPorts: { 1: 'open', 2: 'open', 3: 'open' } },
     3: { peerPorts: { 1: 'closed', 2: 'open', 3: 'open' }, answersReads: false, seesNoLeader: true, health },
   });
-  expect(shown(facts)).toMatch(/ i-00000003 .* cut off$/m);
+  expect(shown(facts)).toMatch(/ i-00000003 .* partitioned$/m);
 });

@@ -24,8 +24,8 @@ test('each client whose certificate ends is a problem, the earliest first, unles
     client('shop', 'valid', '2026-01-30'),
   ]);
   expect(problems.map((problem) => problem.text)).toEqual([
-    expect.stringContaining('kube ended at 2025-12-31'),
-    expect.stringContaining('app ends at 2026-01-03'),
+    expect.stringContaining('kube expired at 2025-12-31'),
+    expect.stringContaining('app expires at 2026-01-03'),
   ]);
   expect(runbookAnchors).toContain(problems[0]?.heading);
   expect(text).toMatch(/shop +valid until 2026-01-30/);

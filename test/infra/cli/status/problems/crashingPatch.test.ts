@@ -8,7 +8,6 @@ import { findWaysOut } from '../../../../../infra/cli/status/problems/haltedOper
 import type { HaltFacts } from '../../../../../tasks/advice/decide/wayOut.ts';
 import { listReports } from '../../../../../tasks/cluster/decide/instanceFacts.ts';
 import { listWaysOut } from '../../../../../tasks/halts/decide/chooseWays.ts';
-import { listAdvisedStarts } from '../../../../cluster/support/advisedStarts.ts';
 import { partly } from '../../../../partly.ts';
 import { agent, healthy, instance } from '../healthy.ts';
 
@@ -51,7 +50,9 @@ test.each<[number, string, Partial<StatusFacts>, object | undefined]>([
   [3, 'while a silent region may be the quorum', withoutRegion(4), undefined],
 ])('if %i members crash %s, the problems and the ways out begin with the same input', (count, _, changes, input) => {
   const facts = letCrash(count, changes);
-  const [advised] = problemsOf(facts).flatMap(({ text }) => listAdvisedStarts(text));
+  const advised = problemsOf(facts)
+    .flatMap(({ ways = [] }) => ways)
+    .find(({ machine }) => machine !== null);
   expect([advised?.input, findWaysOut(facts).find(({ kind }) => kind !== 'wait')?.input]).toEqual([input, input]);
 });
 
@@ -59,7 +60,10 @@ test.each([1, 3])(
   'if %i members crash, the way back begins with the lock of a halted operation, and has each command once',
   (count) => {
     const facts = letCrash(count, haltedRotation);
-    expect(problemsOf(facts)[0]?.text).toMatch(/unlock.*RollingUpgrade/);
+    expect(problemsOf(facts)[0]?.ways).toMatchObject([
+      { command: ['etcd-appliance', 'unlock'] },
+      { machine: 'RollingUpgrade' },
+    ]);
     expect(findWaysOut(facts).map(({ machine }) => machine)).toEqual([
       null,
       count === 1 ? 'RotateInstances' : 'RecoverCluster',

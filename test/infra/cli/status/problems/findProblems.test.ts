@@ -1,4 +1,5 @@
 import { describe, expect, test } from '@jest/globals';
+import { formatFinding } from '#model/reports/findings.ts';
 import type { Problem } from '#model/reports/problems.ts';
 import type { ReasonCode } from '#model/reports/reasons.ts';
 import { findPermanentQuorumLoss } from '#model/rules/recovery.ts';
@@ -207,15 +208,14 @@ const cases: readonly (readonly [string, Partial<StatusFacts>, Readonly<Record<s
     all((number) => ({
       problems: [
         {
-          text: `i-0000000${number}, until 2026-01-0${4 - number}T00:00:00.000Z: the signer refuses`,
+          text: `reworded by agent ${number}`,
           heading: 'certificates-not-renewed',
+          member: `i-0000000${number}`,
+          since: `2026-01-0${4 - number}T00:00:00.000Z`,
         },
       ],
     })),
-    {
-      'certificates-not-renewed':
-        /^i-00000001, i-00000002, i-00000003, until 2026-01-01T00:00:00.000Z: the signer refuses$/,
-    },
+    { 'certificates-not-renewed': /^reworded by agent 3\. Also affected: i-00000001, i-00000002$/ },
   ],
   [
     'expired certificates on all members',
@@ -227,13 +227,14 @@ const cases: readonly (readonly [string, Partial<StatusFacts>, Readonly<Record<s
       dns: dnsUnknown,
     },
     {
-      'certificates-not-renewed': /^i-00000001, i-00000002, i-00000003 refuses new connections .* the signer refuses$/,
+      'certificates-not-renewed':
+        /^i-00000001 refuses new connections .* the signer refuses\. .*: i-00000002, i-00000003$/,
     },
   ],
   [
     'no reachable agent',
     { ...group({ instances: [1, 2, 3].map(unreachable) }), dns: dnsUnknown },
-    { 'instance-not-reachable': /^i-00000001, i-00000002, i-00000003: Systems Manager does not answer/ },
+    { 'instance-not-reachable': /^i-00000001: Systems Manager does not answer.*: i-00000002, i-00000003$/ },
   ],
   [
     'a region that does not respond',
@@ -278,7 +279,7 @@ const cases: readonly (readonly [string, Partial<StatusFacts>, Readonly<Record<s
       dns: dnsUnknown,
       unread: [{ service: 'DynamoDB', reason: 'ThrottlingException: slow down' }],
     },
-    { 'record-unreachable': /^the cluster record could not be read from DynamoDB: ThrottlingException: slow down$/ },
+    { 'record-unreachable': /^the DynamoDB table could not be read: ThrottlingException: slow down$/ },
   ],
   [
     'executions that cannot be read',
@@ -396,7 +397,11 @@ const cases: readonly (readonly [string, Partial<StatusFacts>, Readonly<Record<s
     { 'upgrade-halted': /between two hops .*"resume"}. To stay .*"abandon"/ },
   ],
   ['a completed upgrade', { upgrade: { ...between, endedAt: '2026-01-01T01:02:00.000Z' } }, {}],
-  ['members with different transports', apart, { 'tls-migration-halted': /\(both, plain\): start MigrateToTls/ }],
+  [
+    'members with different transports',
+    apart,
+    { 'tls-migration-halted': /\(both, plain\).*start MigrateToTls with {"to": "both"}/ },
+  ],
   ['members with different transports during a migration', { ...apart, lock: migrating }, {}],
   [
     'a halted migration',
@@ -426,7 +431,7 @@ const cases: readonly (readonly [string, Partial<StatusFacts>, Readonly<Record<s
     { group: { ...healthy.group, desired: 0, instances: [] }, dormant, dns: differs },
     {
       'cluster-dormant':
-        /^the cluster has no members: its data was stored at 2026-01-01T01:00:00.000Z .* when the desired capacity/,
+        /^the cluster has no members: its data was saved at 2026-01-01T01:00:00.000Z .* when the desired capacity/,
     },
   ],
   ['a restarted cluster', { dormant: { ...dormant, resumedAt: healthy.at } }, {}],
@@ -441,7 +446,7 @@ describe('the status reports', () => {
     const facts = { ...healthy, ...change };
     const problems = problemsOf(facts);
     expect(problems.map(({ heading }) => heading)).toEqual(Object.keys(expected));
-    for (const { heading, text } of problems) expect(text).toMatch(expected[heading] ?? '');
+    for (const problem of problems) expect(formatFinding(problem)).toMatch(expected[problem.heading] ?? '');
     for (const { text } of problems) expect(statusText(facts, problems)).toContain(text);
   });
 });
@@ -465,7 +470,13 @@ test('agents that restored data locks out are the first problem, with the addres
 test('a failed restore test is a problem from its end until the next success, whatever the leader has read', () => {
   const failed = { failure: { at: healthy.at, cause: 'it lacks the entry 7' } };
   const problems = problemsOf({ ...healthy, restoreTest: failed });
-  expect(problems).toEqual([{ text: expect.stringContaining('it lacks the entry 7'), heading: 'restore-test-failed' }]);
+  expect(problems).toMatchObject([
+    {
+      text: expect.stringContaining('it lacks the entry 7'),
+      heading: 'restore-test-failed',
+      ways: [{ machine: 'TestRestore' }],
+    },
+  ]);
   const reported = { ...healthy, ...withAgent(1, { problems }) };
   const tests = [{ restoreTest: failed }, {}, { restoreTest: { at: healthy.at } }];
   expect(tests.map((read) => problemsOf({ ...reported, ...read }))).toEqual([problems, problems, []]);
@@ -473,10 +484,24 @@ test('a failed restore test is a problem from its end until the next success, wh
 
 test('a failed data volume comes before the loss of the leader that it causes', () => {
   const instances = [1, 2, 3].map((number) => {
-    const problems: Problem[] = [{ text: `i-0000000${number} has no usable data`, heading: 'data-volume-failed' }];
+    const problems: Problem[] = [
+      { text: `i-0000000${number} has no usable data`, heading: 'data-volume-failed', member: `i-0000000${number}` },
+    ];
     const health = { verdict: 'unhealthy', reasons: ['it sees no leader'], codes: ['noLeader'] } as const;
     return instance(number, { agent: agent(number, { member: null, health, problems }) });
   });
   const headings = problemsOf({ ...healthy, group: { ...healthy.group, instances } }).map(({ heading }) => heading);
   expect(headings.slice(0, 2)).toEqual(['data-volume-failed', 'no-leader']);
+});
+
+test.each<[string, (number: number) => Partial<Problem>, number]>([
+  ['with the same cause are merged', (number) => ({ member: `i-${number}`, cause: 's3' }), 1],
+  ['with different causes stay apart', (number) => ({ member: `i-${number}`, cause: `${number}` }), 3],
+  ['of agents of 2.0 are shown as they are', () => ({}), 3],
+  ['of agents of 2.0 lose their exact duplicates', () => ({ text: 'the same' }), 1],
+])('problems %s', (_, factsOf, count) => {
+  const reported = all((number) => ({
+    problems: [{ text: `text ${number}`, heading: 'agent-cut-off', ...factsOf(number) }],
+  }));
+  expect(problemsOf({ ...healthy, ...reported })).toHaveLength(count);
 });

@@ -1,6 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { expect, test } from '@jest/globals';
 import type { LockRecord, UpgradeRecord } from '#model/record/record.ts';
+import { formatFinding } from '#model/reports/findings.ts';
+import { formatWays } from '#model/reports/wayOut.ts';
 import type { ExecutionFacts, GroupFacts, StatusFacts } from '../../../../../infra/cli/status/facts.ts';
 import { clusterLines } from '../../../../../infra/cli/status/print/plainText.ts';
 import { statusOutcome } from '../../../../../infra/cli/status/print/terminalView.ts';
@@ -12,15 +14,17 @@ import { healthy } from '../healthy.ts';
 
 const halted = { ...healthy, holderEnded: true };
 const held = { holder: 'arn:x', purpose: 'RollingUpgrade' };
-const textOf = (upgrade: UpgradeRecord, facts: Partial<StatusFacts>) =>
-  describeHalt({ ...halted, upgrade, ...facts }).problem.text;
+function textOf(upgrade: UpgradeRecord, facts: Partial<StatusFacts>): string {
+  const { text, ways = [] } = describeHalt({ ...halted, upgrade, ...facts });
+  return `${text}\n${formatWays(ways, true)}`;
+}
 const hop = { from: '3.6.17', to: '3.5.36' };
 const member = { members: ['i-1', 'i-2', 'i-3'].map((name) => ({ name })) };
 
 test.each([
-  [['3.5.36', '3.6.17', '3.6.17'], /^the downgrade .* to etcd 3.6.17.*"rollBack".*"abandon"/],
-  [['3.5.36', '3.6.17'], /cannot join .*"abandon".*cancels it.*i-3 was lost/],
-  [['3.5.36', '3.5.36'], /"abandon".*finishes it.*i-3 was lost/],
+  [['3.5.36', '3.6.17', '3.6.17'], /^the downgrade .* to etcd 3.6.17.*"rollBack".*"abandon"/s],
+  [['3.5.36', '3.6.17'], /i-3 was lost.*cannot join .*"abandon".*cancels it/s],
+  [['3.5.36', '3.5.36'], /i-3 was lost.*"abandon".*finishes it/s],
 ])('the status of a halted downgrade with the members %j', (versions, text) => {
   const instances = versions.map((version, at) => ({
     instanceId: `i-${at + 1}`,
@@ -71,9 +75,9 @@ const groupAt = (clusterVersion: string) =>
   });
 
 test.each([
-  [open, '3.5.0', /"rollBack".*the agents would replace a member if one were lost$/],
+  [open, '3.5.0', /the agents would replace a member if one were lost\n.*"rollBack"/],
   [open, '3.6.0', /"resume"}. To downgrade to etcd 3.5.36/],
-  [{}, '3.5.0', /"resume".*i-3 was lost/],
+  [{}, '3.5.0', /i-3 was lost.*"resume"/s],
 ])(
   'the status of a halted upgrade with a lost member, the lock %j and the cluster version %s',
   (fields, version, text) => {
@@ -89,11 +93,11 @@ test.each([
 );
 
 test.each([
-  ['RollingUpgrade', open, /i-3 was lost.*waits for full strength/],
+  ['RollingUpgrade', open, /i-3 was lost.*waits until all members are healthy voters.*upgrade --stop/],
   ['MigrateToTls', {}, /i-3 was lost.*"abandon"/],
 ])('the status says what a running %s does about a lost instance', (purpose, fields, text) => {
   const lock = partly<LockRecord>({ purpose, instances: ['i-1', 'i-2', 'i-3'], ...fields });
-  expect(warnOfLoss({ ...healthy, lock, group: groupAt('3.5.0') })[0]?.text).toMatch(text);
+  expect(warnOfLoss({ ...healthy, lock, group: groupAt('3.5.0') }).map(formatFinding)[0]).toMatch(text);
 });
 
 const endedAt = '2026-01-01T01:05:00.000Z';

@@ -1,5 +1,7 @@
 /** What the status and the page report about stopped, dead and detached instances, and about the layout. */
+
 import { describe, expect, test } from '@jest/globals';
+import { formatFinding } from '#model/reports/findings.ts';
 import type { GroupFacts, InstanceFacts, StatusFacts } from '../../../../../infra/cli/status/facts.ts';
 import { statusText } from '../../../../../infra/cli/status/print/plainText.ts';
 import { statusOutcome } from '../../../../../infra/cli/status/print/terminalView.ts';
@@ -27,13 +29,14 @@ function withInstances(instances: readonly InstanceFacts[], more: Partial<GroupF
   return { ...healthy, group: { ...healthy.group, instances, ...more } };
 }
 
-const readProblemOnPage = (facts: StatusFacts) => showOnPage(facts).upkeep.problems[0]?.text;
+const readProblemOnPage = (facts: StatusFacts) => formatFinding(showOnPage(facts).upkeep.problems[0] ?? '');
 
-test('with all instances stopped, the first line has the command, everywhere', () => {
+test('with all instances stopped, the first lines have the command, everywhere', () => {
   const facts = withInstances([...all(stopped), ...successors]);
-  const expected = /^.*stopped.*kept.*start-instances --instance-ids i-00000001 i-00000002 i-00000003 --region/;
+  const expected =
+    /^.*stopped.*kept(.*\n){0,3}.*start-instances --instance-ids i-00000001 i-00000002 i-00000003 --region/;
   expect(statusText(facts, problemsOf(facts))).toMatch(expected);
-  expect(statusOutcome(facts, problemsOf(facts), String).details?.[0]).toMatch(expected);
+  expect(statusOutcome(facts, problemsOf(facts), String).details?.join('\n')).toMatch(expected);
   expect([showOnPage(facts).health.verdict, readProblemOnPage(facts)]).toEqual([
     'down',
     expect.stringMatching(expected),
@@ -94,7 +97,8 @@ test.each<[string, StatusFacts, string, RegExp]>([
     /attach-instances(?!.*terminate)/,
   ],
 ])('%s', (_, facts, heading, text) => {
-  expect(problemsOf(facts)[0]).toEqual({ heading, text: expect.stringMatching(text) });
+  const [first] = problemsOf(facts);
+  expect([first?.heading, formatFinding(first ?? '')]).toEqual([heading, expect.stringMatching(text)]);
   expect(readProblemOnPage(facts)).toMatch(text);
 });
 
@@ -139,7 +143,7 @@ describe('what the cluster survives', () => {
     ['a', [1], 3, { members: 0, anyZone: false }, /^$/],
     ['aab', [3], 2, { members: 1, anyZone: false }, /^$/],
     ['aab', [3], 3, { members: 1, anyZone: false }, /2 of 3 members are in eu-west-1a/],
-    ['ab', [3], 3, { members: 0, anyZone: false }, /no member.*from 2 to 3/],
+    ['ab', [3], 3, { members: 0, anyZone: false }, /loss of 1 member stops it.*from 2 to 3/],
     ['aabc', [3], 3, { members: 1, anyZone: false }, /2 of 4.*even/],
     ['abc', [5], 3, { members: 1, anyZone: true }, /should survive the loss of 2 members/],
     ['abcxy', [3, 2], 3, { members: 2, anyZone: true, secondRegion: true }, /^$/],

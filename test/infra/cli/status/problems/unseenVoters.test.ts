@@ -1,5 +1,7 @@
 /** What `status` says at a home region that is cut off, or that sees only its own members. */
+
 import { describe, expect, test } from '@jest/globals';
+import { formatFinding } from '#model/reports/findings.ts';
 import type { Description } from '../../../../../agent/protocol.ts';
 import type { InstanceFacts, StatusFacts } from '../../../../../infra/cli/status/facts.ts';
 import { problemsOf } from '../../../../../infra/cli/status/problems/findProblems.ts';
@@ -7,7 +9,7 @@ import { findWaysOut } from '../../../../../infra/cli/status/problems/haltedOper
 import { changeInstances, inRegions, isAtHome, regionNames, seeOnlyHome } from '../inRegions.ts';
 
 const readText = (facts: StatusFacts): string =>
-  [...problemsOf(facts).map(({ text }) => text), ...findWaysOut(facts).map(({ machine }) => machine)].join('\n');
+  [...problemsOf(facts).map(formatFinding), ...findWaysOut(facts).map(({ machine }) => machine)].join('\n');
 const recovery = /RecoverCluster|etcd-appliance recover/;
 
 const withoutTable = (facts: StatusFacts): StatusFacts => ({
@@ -73,8 +75,12 @@ describe.each([[[1, 1, 1]], [[2, 2, 1]], [[3, 2, 2]], [[2, 3]]])('in %j', (layou
   });
 
   test('members that serve are not called a lost quorum while the table does not answer', () => {
-    expect(problemsOf(withoutTable(inRegions(layout)))).toEqual([
-      { text: expect.stringMatching(/The cluster serves.*--region/), heading: 'record-unreachable' },
+    expect(problemsOf(withoutTable(inRegions(layout)))).toMatchObject([
+      {
+        text: expect.stringContaining('The cluster serves'),
+        heading: 'record-unreachable',
+        ways: [{ command: expect.arrayContaining(['--region']) }],
+      },
     ]);
   });
 });

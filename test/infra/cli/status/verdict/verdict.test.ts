@@ -1,22 +1,22 @@
 /** The verdict, the titles and the short names that the terminal and the page share. */
-import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+
 import { expect, test } from '@jest/globals';
-import { type Heading, headings } from '#model/reports/headings.ts';
+import { codes, getTitle, type Heading } from '#model/reports/codes.ts';
 import { shortName } from '../../../../../infra/cli/shared/memberNames.ts';
-import { titleOfProblem, titleOfWarning } from '../../../../../infra/cli/status/verdict/titles.ts';
+import { toWarning } from '../../../../../infra/cli/status/facts.ts';
 import { judgeVerdict, type Verdict, type VerdictFacts } from '../../../../../infra/cli/status/verdict/verdict.ts';
 
 const voters = (...states: readonly string[]) => states.map((state) => ({ state }));
 const problems = (...found: readonly Heading[]) => found.map((heading) => ({ heading, text: 'a long text' }));
 const well: VerdictFacts = { serves: true, voters: voters('up', 'up', 'up'), problems: [] };
 const oneDown = { voters: voters('up', 'up', 'down'), problems: problems('quorum-at-risk', 'member-not-healthy') };
-const warnings = ['broken-link', 'slow-disk'].map((heading) => ({ page: `docs/runbook.md#${heading}`, text: '' }));
+const warnings = [toWarning('broken-link', ''), toWarning('slow-disk', '')];
 const joining = { problems: problems('member-waiting-to-join') };
 
 test.each<[string, Partial<VerdictFacts>, Verdict['level'], RegExp]>([
   ['all is well', {}, 'healthy', /^clients are served, 3 of 3 voters up\. No problems\.$/],
   ['there are only warnings', { warnings }, 'healthy', /are served.* Warning: Broken link, and 1 more\.$/],
+  ['an alarm fires', { warnings, alarms: [{ id: 'BrokenLink' }] }, 'healthy', /up\. An alarm fires: BrokenLink\. Warn/],
   ['a voter is down', oneDown, 'degraded', /are served, 2 of 3 .* Quorum at risk, and 1 more/],
   ['an upgrade restarts a voter', { ...oneDown, operation: 'RollingUpgrade' }, 'degraded', /are served.*Upgrade/],
   ['an operation adds a member', { ...joining, operation: 'RotateInstances' }, 'changing', /are served.*Rotate/],
@@ -33,24 +33,11 @@ test.each<[string, Partial<VerdictFacts>, Verdict['level'], RegExp]>([
   expect(judgeVerdict({ ...well, ...facts })).toMatchObject({ level, text: expect.stringMatching(text) });
 });
 
-test('every problem has a short title of its own, also one of a later agent', () => {
-  const titles = [...headings, 'tls-too-new'].map((heading) => titleOfProblem({ heading }));
+test('every code has a short title of its own, also one of a later agent', () => {
+  const titles = [...codes.keys(), 'tls-too-new'].map(getTitle);
   expect(titles.filter((title) => !/^(etcd|[A-Z])[\w ]{3,40}$/.test(title))).toEqual([]);
   expect(new Set(titles).size).toBe(titles.length);
   expect(titles.at(-1)).toBe('TLS too new');
-});
-
-test('every page that a warning names has a title that is more than its anchor', () => {
-  const folder = join(import.meta.dirname, '../../../../../infra/cli/status');
-  const sources = readdirSync(folder, { recursive: true, encoding: 'utf8' })
-    .filter((file) => file.endsWith('.ts'))
-    .map((file) => readFileSync(join(folder, file), 'utf8'));
-  const pages = sources.flatMap((source) => source.match(/(?<=[pP]age(?::| =) ')docs\/(?!runbook)[^']+/g) ?? []);
-  expect(pages.length).toBeGreaterThan(5);
-  const isBare = (page: string) =>
-    titleOfWarning({ page }) === titleOfWarning({ page: `other.md#${page.split('#').at(-1)}` });
-  expect(pages.filter(isBare)).toEqual([]);
-  expect(titleOfWarning({ page: 'docs/runbook.md#slow-disk' })).toBe('Slow disk');
 });
 
 test('a short name has the zone and as much of the id as makes it unique', () => {

@@ -31,12 +31,20 @@ test('one warning names each member and the last cause, and blames memory only w
 
 test('a lack of memory on all members at once leads to its heading', () => {
   expect(warn('etcd', crashes(1, 1, 10), crashes(1, 1, 10), crashes(1, 0, 11))).toEqual([
-    { text: expect.stringMatching(/lack of memory.*3 instances/), page: 'docs/runbook.md#memory-low' },
+    {
+      text: expect.stringMatching(/lack of memory.*3 instances/),
+      code: 'memory-low',
+      page: 'docs/runbook.md#memory-low',
+    },
   ]);
 });
 
 test('crashes of an agent have their own warning', () => {
   expect(warn('agent', crashes(4, 0, 10))).toEqual([
-    { text: expect.stringContaining('the agent has crashed 4 times'), page: 'docs/runbook.md#agent-restarting' },
+    {
+      text: expect.stringContaining('the agent has crashed 4 times'),
+      code: 'agent-restarting',
+      page: 'docs/runbook.md#agent-restarting',
+    },
   ]);
 });
