@@ -31,6 +31,7 @@
  * The machine is idempotent: it writes the record once and leaves healthy members unchanged. On a cluster that exists
  * already, it waits until all members are healthy and changes nothing. A failure is then a refusal, which no alarm counts.
  */
+
 import { Duration } from 'aws-cdk-lib';
 import type { IFunction } from 'aws-cdk-lib/aws-lambda';
 import {
@@ -48,6 +49,7 @@ import {
 } from 'aws-cdk-lib/aws-stepfunctions';
 import type { LambdaInvoke } from 'aws-cdk-lib/aws-stepfunctions-tasks';
 import type { FaultName } from '#model/reports/faults.ts';
+import { formatWays, ownProgram, toRun } from '#model/reports/wayOut.ts';
 import { loadAttempts } from '#model/rules/recovery.ts';
 import { awaitFirstHealth, longestFirstHealthSeconds } from './parts/awaitFirstHealth.ts';
 import { catchFailures, caught, explainFailure, failExplained } from './parts/failures.ts';
@@ -221,9 +223,9 @@ function createStates(machine: MachineScope, props: ClusterBootstrapProps) {
     checkRequest: step(machine, 'Check the request', 'checkRequest', checked, '$.checked'),
     readRecord: step(machine, 'Read the cluster record', 'readClusterRecord', {}, '$.record'),
     hasRecord: new Choice(scope, 'Bootstrap record exists?', otherwiseMeans('no')),
-    // Later states replace `$.record`.
+    // Later states replace `$.record`. The result has the ways out of a failure, because parameters cannot contain null.
     noteExisting: new Pass(scope, 'Note that the cluster exists', {
-      result: Result.fromBoolean(true),
+      result: Result.fromArray(waysOfExisting),
       resultPath: '$.existed',
     }),
 
@@ -282,7 +284,11 @@ function createStates(machine: MachineScope, props: ClusterBootstrapProps) {
         error: JsonPath.stringAt('$.explanation.error'),
         code: JsonPath.stringAt('$.explanation.code'),
         text: JsonPath.format(existsAlready, JsonPath.stringAt('$.explanation.text')),
-        cause: JsonPath.format(existsAlready, JsonPath.stringAt('$.explanation.cause')),
+        ways: JsonPath.objectAt('$.existed'),
+        cause: JsonPath.format(
+          `${existsAlready}. ${formatWays(waysOfExisting)}`,
+          JsonPath.stringAt('$.explanation.cause'),
+        ),
       },
       resultPath: '$.explanation',
     }),
@@ -291,8 +297,8 @@ function createStates(machine: MachineScope, props: ClusterBootstrapProps) {
   };
 }
 
-const existsAlready =
-  'the cluster exists already, and nothing was changed. Run status, because its members were not all found healthy: {}';
+const waysOfExisting = [toRun('see which members are not healthy', ownProgram, 'status')];
+const existsAlready = 'the cluster exists already, and nothing was changed. Its members were not all found healthy: {}';
 
 function storeRelease(machine: MachineScope, state: string, version: string): LambdaInvoke {
   const store = step(machine, state, 'storeRelease', { version });

@@ -141,15 +141,16 @@ export function rotateCertificateAuthority(
 const wanted = (issuer: string) => ({ transport: 'tls', trusted: JsonPath.objectAt(`${after}.trusted`), issuer });
 
 const awareness =
-  'These client certificates were issued without the new CA certificate. Give every client the "certificates" of this output as its CA file, then start RotateCertificateAuthority with "sign": "now". Or wait until these certificates have expired.';
+  'These client certificates were issued without the new CA certificate. Give every client the "certificates" of this output as its CA file, or wait until these certificates have expired.';
 const renewal =
-  'These client certificates were signed by the authority to be removed. Issue every client a new one (etcd-appliance client-certificate), then start RotateCertificateAuthority with "drop": "now". Or wait until these certificates have expired.';
+  'These client certificates were signed by the CA to be removed. Issue every client a new one, or wait until these certificates have expired.';
 
 /** Returns a state that outputs what the operator has to do before the next execution. */
 function outputWhatItWaitsFor(scope: MachineScope['scope'], state: string, what: string): Pass {
   return new Pass(scope, state, {
     parameters: {
       waitsFor: what,
+      ways: JsonPath.objectAt(`${after}.ways`),
       clients: JsonPath.objectAt(`${after}.clients`),
       certificates: JsonPath.stringAt(`${after}.certificates`),
     },

@@ -45,12 +45,12 @@ export function awaitNewVoter(step: AdoptionStep, context: AdoptionContext): Pro
     const down = members
       .filter(({ healthy }) => !healthy)
       .map((one) => `; ${nameMember(one)} is not healthy (member ID ${one.id})`);
-    return `${joined} of ${settings.members} are healthy voters${down.join('')}. etcd-appliance status shows what the others wait for`;
+    return `${joined} of ${settings.members} are healthy voters${down.join('')}`;
   });
 }
 
 export function takeLeadership(step: AdoptionStep, context: AdoptionContext): Promise<object> {
-  return retryWithState('the leadership has not moved to a new member', step, context, async (state) => {
+  return retryWithState('the leadership was not transferred to a new member', step, context, async (state) => {
     const own = selectHealthyVoters(selectSide('new', state.members));
     const isImpossible = compareVersions(state.version, moveLeaderFrom) < 0;
     return isImpossible || own.some(({ id }) => id === state.leaderId) ? {} : moveLeader(own, state, context);
@@ -66,7 +66,7 @@ export function switchOldNames(step: AdoptionStep, context: AdoptionContext): Pr
     if (view.state === null) throw new Error(view.reason);
     return dns.reconcileOldNames(buildDnsFacts(view.state));
   }
-  return retryWithState('the old names were not changed', step, context, async (state) => {
+  return retryWithState('the old DNS records were not changed', step, context, async (state) => {
     const facts = buildDnsFacts(state);
     if (facts.oldNames === undefined) return {};
     const { adoption, hostedZoneId: zoneId, domain } = facts.oldNames;
@@ -127,10 +127,10 @@ async function moveLeader(to: readonly KnownMember[], state: ClusterState, conte
   const successor = best[Math.floor(Math.random() * best.length)];
   const leader = state.members.find(({ id }) => id === state.leaderId);
   const peer = leader && findPeer(state.peers, leader);
-  if (successor === undefined || peer === undefined) return 'no member can take over from the leader';
+  if (successor === undefined || peer === undefined) return 'no other member can become the leader';
   if (await handOver({ leader: peer, to: successor.id, move: 'handOver', why: 'AdoptCluster' }, context))
     await context.record.audit({ what: `leadership moved to ${successor.name}`, why: 'AdoptCluster' });
-  return `the leadership has to move from ${peer.address} to ${successor.name}`;
+  return `the leadership must be transferred from ${peer.address} to ${successor.name}`;
 }
 
 async function findAnsweringOldMember({ old }: AdoptionRecord, { transport }: AdoptionContext) {

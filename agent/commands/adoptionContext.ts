@@ -2,6 +2,7 @@
 
 import type { AdoptionRecord } from '#model/record/adoption.ts';
 import { Fault } from '#model/reports/faults.ts';
+import { ownProgram, toRun } from '#model/reports/wayOut.ts';
 import type { Aws } from '../clients/aws/aws.ts';
 import type { ClusterRecord } from '../clients/aws/record.ts';
 import type { OldAccess } from '../duties/certificates/oldAccess.ts';
@@ -26,7 +27,7 @@ type Deadline = { readonly timeoutMs: number };
 
 /** Returns the record, as long as the operation holds the lock. Throws Fault `StaleToken`. */
 export function requireAdoption(context: AdoptionContext): Promise<AdoptionRecord> {
-  return retry('the cluster record was not read', { timeoutMs: 60_000 }, context, async () => {
+  return retry('the DynamoDB table was not read', { timeoutMs: 60_000 }, context, async () => {
     return (await context.record.read('adoption')) ?? 'it contains no adoption';
   });
 }
@@ -48,7 +49,10 @@ export function retry<Result extends object>(
       requireLock(context)
         .then<Result | string>(() => (context.isAbandoned() ? abandonedReason : attempt()))
         .catch((error: Error) => (error.name === 'StaleToken' ? Promise.reject(error) : describeError(error))),
-    (why) => new Fault('AdoptionStalled', `${failure} within ${timeoutMs / 1_000} s: ${why}`),
+    (why) =>
+      new Fault('AdoptionStalled', `${failure} within ${timeoutMs / 1_000} s: ${why}`, {
+        ways: [toRun('see what the instances wait for', ownProgram, 'status')],
+      }),
   );
 }
 

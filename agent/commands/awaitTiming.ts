@@ -29,7 +29,7 @@ export async function awaitTiming(
     // While its own etcd restarts, it lists no members.
     members = Math.max(members, observation.member?.members.length ?? 0);
     const waitedMs = Math.round(performance.now() - receivedAtMs);
-    if (!known) return `has not read ${interval} from the cluster record`;
+    if (!known) return `has not read ${interval} from the DynamoDB table`;
     if (!applied) return `has not restarted with ${interval}: all other members must be healthy first`;
     if (health.verdict !== 'healthy') return `runs with ${interval} and is not healthy: ${health.reasons.join('; ')}`;
     return { member: identity.instanceId, waitedMs };

@@ -164,7 +164,7 @@ export async function backUpStopped(
       ...(await uploadArchive(content, await buildCopyKey(operation, context), {}, timeoutMs, context)),
     };
   } catch (error) {
-    throw new Fault('BackupFailed', `the data of ${member} was not copied: ${describeError(error)}`, {
+    throw new Fault('BackupFailed', `the data of ${member} was not saved: ${describeError(error)}`, {
       cause: error,
     });
   }

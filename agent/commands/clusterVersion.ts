@@ -118,7 +118,7 @@ export async function takeRaftSnapshot(
       past ??= await client.raftIndex();
       const snapshotIndex = newestSnapshotIndex(layout.dataDir);
       if (snapshotIndex >= past) return { member: identity.instanceId, snapshotIndex };
-      last = `its newest snapshot is at ${snapshotIndex}, and its log was at ${past}`;
+      last = `its newest snapshot is at ${snapshotIndex}, and its Raft log was at ${past}`;
       await Promise.all(Array.from({ length: writers }, () => client.writeAndRead(identity.instanceId)));
     } catch (error) {
       last = describeError(error);

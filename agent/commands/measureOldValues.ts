@@ -23,7 +23,7 @@ export async function measureOldValues(
 ): Promise<MeasuredValues> {
   const { record, clock } = context;
   const { adopt } = (await record.read('settings')) ?? {};
-  if (adopt === undefined) throw new Fault('PreflightFailed', 'the cluster record does not have the setting adopt');
+  if (adopt === undefined) throw new Fault('PreflightFailed', 'the DynamoDB table does not have the setting adopt');
   const { address } = await findFirstAnswering(adopt.endpoints.map(parseEndpointAddress), connectTimeoutMs);
   const { version, credentials } = await connectToOldMember(address, context);
   const untilMs = clock.monotonicMs() + readForMs;

@@ -29,7 +29,7 @@ const timeoutMs = 1_500;
 /** @throws Fault `PreflightFailed` if the setting is missing, or the secret cannot be read */
 export async function surveyOldCluster(context: AdoptionContext): Promise<OldClusterSurvey> {
   const { adopt, legacyNames } = (await context.record.read('settings')) ?? {};
-  if (adopt === undefined) throw new Fault('PreflightFailed', 'the cluster record does not have the setting adopt');
+  if (adopt === undefined) throw new Fault('PreflightFailed', 'the DynamoDB table does not have the setting adopt');
   await context.transport.trustOldCluster().catch((error: Error) => {
     throw new Fault('PreflightFailed', describeError(error));
   });

@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { Fault } from '#model/reports/faults.ts';
 import { selectFirstNames, summarizeNames } from '#model/reports/shortTexts.ts';
+import { toAmend } from '#model/reports/wayOut.ts';
 import { compareVersions } from '#model/versions/versions.ts';
 import { hiddenKeysInSnapshot, v2KeysInSnapshot } from '#storage/snap/v2Store.ts';
 import { connectToRunningEtcd } from '../clients/etcd/currentClient.ts';
@@ -59,7 +60,8 @@ export async function checkV2Store(context: CommandContext): Promise<Commands['c
     names.length === 0 ? 'etcd does not report which keys' : `keys of the v2 API are left: ${summarizeNames(names)}`;
   throw new Fault(
     'V2StoreNotEmpty',
-    `${identity.instanceId} cannot be upgraded to etcd 3.6: ${which} (etcdutl: ${output.split('\n').at(-1)?.slice(0, 300)}). Move what is still needed to the v3 API, then start RollingUpgrade with "v2Keys": "delete"`,
+    `${identity.instanceId} cannot be upgraded to etcd 3.6: ${which} (etcdutl: ${output.split('\n').at(-1)?.slice(0, 300)}). Move what is still needed to the v3 API`,
+    { ways: [toAmend('delete the v2 keys after that', { v2Keys: 'delete' })] },
   );
 }
 

@@ -1,5 +1,7 @@
 /** Checks the member list before old instances are terminated: the phase in the record does not prove that they left. */
+
 import type { OldCluster } from '#model/record/adoption.ts';
+import type { Wording } from '#model/reports/findings.ts';
 import { readGroups } from '../aws/group.ts';
 import { readItem } from '../aws/record.ts';
 import { stayingIds } from '../cluster/decide/groupInstances.ts';
@@ -10,7 +12,7 @@ import { describeStillListed } from './decide/oldGroup.ts';
  * Returns why old instances may still be members.
  * @throws Error if the record or the group cannot be read
  */
-export function oldMemberProblems(execution: string, old: OldCluster): Promise<readonly string[]> {
+export function oldMemberProblems(execution: string, old: OldCluster): Promise<readonly Wording[]> {
   return retryTransientProblems(async () => {
     const problems = describeStillListed(await readListedOldMembers(execution, old));
     return { answer: problems, passing: problems };

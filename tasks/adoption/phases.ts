@@ -1,7 +1,9 @@
 /** The tasks that change the record of the adoption, and the old group. */
+
 import { hash } from 'node:crypto';
 import { type AdoptionRecord, hasReached } from '#model/record/adoption.ts';
 import { Fault } from '#model/reports/faults.ts';
+import { joinFindings } from '#model/reports/findings.ts';
 import { describeError } from '../../agent/host/errors.ts';
 import { epochClock, pollUntil } from '../../agent/host/poll.ts';
 import { environment } from '../aws/environment.ts';
@@ -86,7 +88,10 @@ export const changeOldGroup: Handler<'changeOldGroup'> = async (input) => {
   if (group === undefined) return { group: null };
   const problems = input.change === 'empty' ? await oldMemberProblems(input.execution, old) : [];
   if (problems.length > 0)
-    throw new Fault('PreflightFailed', `the old group was not emptied (${group.name}): ${problems.join('; ')}`);
+    throw new Fault(
+      'PreflightFailed',
+      joinFindings(problems, `the old Auto Scaling group was not emptied (${group.name}): `),
+    );
   const changes = { suspend: suspendProcesses, resume: resumeProcesses };
   if (input.change === 'empty') await emptyGroup(homeRegion(), group.name);
   else await changes[input.change](homeRegion(), group.suspends, group.name);

@@ -1,5 +1,6 @@
 import type { AdoptSetting } from '#model/record/adoption.ts';
 import { Fault } from '#model/reports/faults.ts';
+import { joinFindings, type Wording } from '#model/reports/findings.ts';
 import { getMinorFacts } from '#model/versions/minors.ts';
 import { environment } from '../aws/environment.ts';
 import { findGroup, groupsOfStack, readGroup, readPlacement } from '../aws/group.ts';
@@ -27,9 +28,9 @@ import { readOldValues } from './oldValues.ts';
  */
 export const handler: Handler<'planAdoption'> = async ({ execution, request, admitsClients }) => {
   const cluster = environment('CLUSTER');
-  const refuse = (problems: readonly (string | null)[]) => {
+  const refuse = (problems: readonly (Wording | null)[]) => {
     const all = problems.filter((one) => one !== null);
-    if (all.length > 0) throw new Fault('PreflightFailed', `AdoptCluster has changed nothing: ${all.join('; ')}`);
+    if (all.length > 0) throw new Fault('PreflightFailed', joinFindings(all, 'AdoptCluster has changed nothing: '));
   };
   const [{ lock, holderEnded }, adoption, bootstrap, settings] = await Promise.all([
     readLockFacts(execution),
@@ -45,7 +46,7 @@ export const handler: Handler<'planAdoption'> = async ({ execution, request, adm
   if (request.action === 'finish' && adoption !== null) refuse(await oldMemberProblems(execution, adoption.old));
   if (!isNewAdoption(adoption, request, holderEnded))
     return planContinuation(cluster, adoption, request, settings ?? {});
-  if (settings?.adopt === undefined) throw new Error('the cluster record does not have the setting adopt');
+  if (settings?.adopt === undefined) throw new Error('the DynamoDB table does not have the setting adopt');
   if (bootstrap !== null && !bootstrap.adopted)
     refuse([`ClusterBootstrap has created cluster ${cluster}: deploy a new stack with the setting adopt`]);
   const { members, quotaMiB, compactionHours, flags = [], adopt, legacyNames } = settings;

@@ -1,5 +1,7 @@
 /** The tasks of AdoptCluster. */
+
 import type { AdoptionPhase, OldCluster, OldRequests } from '#model/record/adoption.ts';
+import type { WayOut } from '#model/reports/wayOut.ts';
 import type { adoptionCommands } from '../../agent/protocol.ts';
 import { commandAccess, lockAccess, type Permissions } from '../permissions.ts';
 import type { AgentTask, LockHolder } from '../sharedTasks.ts';
@@ -45,6 +47,8 @@ export interface AdoptionPlan {
   /** Limits of the old cluster, and those of this stack. Absent if `old` is null. */
   readonly comparison?: readonly string[];
   readonly warnings: readonly string[];
+  /** Other requests that the operator may want. Absent: none. */
+  readonly ways?: readonly WayOut[];
   /** What the plan cannot see, so that the operator has to check it. Absent if `old` is null. */
   readonly toCheck?: readonly string[];
   /** Null if an earlier execution has begun the adoption. */
@@ -78,6 +82,8 @@ export interface AdoptionReport {
   readonly declined?: string;
   /** What the operator does next. */
   readonly next: readonly string[];
+  /** The executions that `next` needs. Absent: none. */
+  readonly ways?: readonly WayOut[];
 }
 
 export const adoptionTasks: Permissions<AdoptionTasks> = {

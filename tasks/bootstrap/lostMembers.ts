@@ -4,6 +4,8 @@
  */
 
 import { Fault } from '#model/reports/faults.ts';
+import type { Finding } from '#model/reports/findings.ts';
+import { ownProgram, toRun, toStart } from '#model/reports/wayOut.ts';
 import { quorum } from '#model/rules/membership.ts';
 import { environment } from '../aws/environment.ts';
 import { readGroups } from '../aws/group.ts';
@@ -24,20 +26,31 @@ export const dropLostMembers: Handler<'dropLostMembers'> = async ({ record }) =>
   const members = record.members.filter(({ instanceId }) => !lost.includes(instanceId));
   const others = members.map(({ instanceId }) => instanceId);
   if (others.length >= quorum(others.length + lost.length)) return { ...record, members, names: [], lost };
-  const advice = adviseAfterLostQuorum(record, others, await mayHaveServed([...others, ...lost]));
+  const cluster = environment('CLUSTER');
+  const { text, ways = [] } = adviseAfterLostQuorum(record, others, await mayHaveServed([...others, ...lost]));
   throw new Fault(
     'BootstrapMemberMissing',
-    `${describeLost(lost)}, so cluster ${environment('CLUSTER')} lacks a quorum of its first members. ${advice}`,
+    `${describeLost(lost)}, so cluster ${cluster} lacks a quorum of its first members. ${text}`,
+    { ways: [...ways, toStart('continue the bootstrap after that', 'ClusterBootstrap', { cluster })] },
   );
 };
 
-function adviseAfterLostQuorum({ state }: RecordState, others: readonly string[], mayHaveData: boolean): string {
-  const again = 'then start ClusterBootstrap again';
+function adviseAfterLostQuorum({ state }: RecordState, others: readonly string[], mayHaveData: boolean): Finding {
+  const kept = others.join(', ');
   if (state === 'created')
-    return `Terminate no instance. Follow the advice of status until all members are healthy, ${again}`;
-  if (others.length === 0) return `If EC2 has not terminated all of its instances yet, wait, ${again}`;
-  if (mayHaveData) return `Clients may have written, so keep ${others.join(', ')}: start RecoverCluster, ${again}`;
-  return `No quorum has ever run, so there is no data. Terminate ${others.join(', ')} as well, wait until EC2 has terminated all of them, ${again}`;
+    return {
+      text: 'Terminate no instance',
+      ways: [toRun('see how to make all members healthy first', ownProgram, 'status')],
+    };
+  if (others.length === 0) return { text: 'If EC2 has not terminated all of its instances yet, wait for that' };
+  if (mayHaveData)
+    return {
+      text: `Clients may have written, so keep ${kept}`,
+      ways: [toStart('recover their data first', 'RecoverCluster')],
+    };
+  return {
+    text: `No quorum has ever run, so there is no data. Terminate ${kept} as well, and wait until EC2 has terminated all of them`,
+  };
 }
 
 /** A member without a claim counts as foreign once EC2 has forgotten its instance, and would never be removed. */

@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto';
 import { hasReached } from '#model/record/adoption.ts';
 import { isDormant } from '#model/record/dormant.ts';
 import { Fault } from '#model/reports/faults.ts';
+import { toStart } from '#model/reports/wayOut.ts';
 import { clonesPrefix } from '#model/rules/recovery.ts';
 import { firstWithUsers } from '#model/users/declaredUsers.ts';
 import { isOlderMinor } from '#model/versions/versions.ts';
@@ -52,12 +53,14 @@ export const readClusterRecord: Handler<'readClusterRecord'> = async () => {
   if (record === null && (await readItem('settings'))?.adopt !== undefined)
     throw new Fault(
       'PreflightFailed',
-      'the cluster has the setting adopt: start AdoptCluster, or remove the setting to create an empty cluster',
+      'the cluster has the setting adopt. To create an empty cluster, remove that setting',
+      { ways: [toStart('adopt the old cluster', 'AdoptCluster')] },
     );
   if (record?.adopted && !hasReached(await readItem('adoption'), 'adopted'))
     throw new Fault(
       'PreflightFailed',
-      'an adoption is under way, or was rolled back: start AdoptCluster with the setting adopt, or delete this stack',
+      'an adoption is under way, or was rolled back: complete it with the setting adopt, or delete this stack',
+      { ways: [toStart('complete the adoption', 'AdoptCluster')] },
     );
   const state = deriveRecordState(record);
   if (record === null) return state;

@@ -39,7 +39,7 @@ export async function openAuthority({ cluster, keys, days }: AuthorityOptions): 
     await replaceAuthority(record, [made, ...selectUnexpired(known, nowMs).map(asRecorded)]);
   }
   throw new Error(
-    `the record of the certificate authority changed during each of ${mostTries} attempts to write it: try again`,
+    `the CA's item in the DynamoDB table changed during each of ${mostTries} attempts to write it: try again`,
   );
 }
 

@@ -2,8 +2,10 @@
  * Tasks of the signer for RotateCertificateAuthority: it reads the authorities, and moves the cluster to another one
  * step by step.
  */
+
 import type { CertificateAuthority } from '#model/record/authorityRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
+import { ownProgram, toAmend, toRun } from '#model/reports/wayOut.ts';
 import { readClients, replaceAuthority } from '../aws/authorityRecord.ts';
 import { environment } from '../aws/environment.ts';
 import { audit } from '../aws/record.ts';
@@ -53,7 +55,11 @@ export async function moveAuthority(event: MoveAuthorityInput): Promise<Authorit
     if (next.verdict === 'refused')
       throw new Fault('RecordConflict', `the step "${step}" for generation ${generation} was refused: ${next.why}`);
     if (next.verdict === 'done') return describeAfterMove('moved', known);
-    if (next.verdict === 'waiting') return describeAfterMove('waiting', known, next.clients);
+    if (next.verdict === 'waiting')
+      return {
+        ...describeAfterMove('waiting', known, next.clients),
+        ways: step === 'sign' ? [signNow] : [issue, dropNow],
+      };
     const certificates =
       next.verdict === 'write'
         ? next.certificates.map(asRecorded)
@@ -63,9 +69,13 @@ export async function moveAuthority(event: MoveAuthorityInput): Promise<Authorit
       await auditMove(input, record?.revision ?? 0, known, certificates);
   }
   throw new Error(
-    `the record of the certificate authority changed during each of ${mostTries} attempts to write it: start the execution again`,
+    `the CA's item in the DynamoDB table changed during each of ${mostTries} attempts to write it: start the execution again`,
   );
 }
+
+const signNow = toAmend('continue once every client has the new CA file', { sign: 'now' });
+const issue = toRun('issue a new certificate to a client', ownProgram, 'client-certificate', '--name', 'NAME');
+const dropNow = toAmend('continue once every client uses its new certificate', { drop: 'now' });
 
 function describeAfterMove(
   verdict: AuthorityAfterMove['verdict'],

@@ -1,4 +1,5 @@
 /** Tasks of the certificate signer for RotateCertificateAuthority. */
+import type { WayOut } from '#model/reports/wayOut.ts';
 import type { LockHolder } from '../sharedTasks.ts';
 
 export interface SignerTasks {
@@ -87,4 +88,6 @@ export interface AuthorityAfterMove {
   readonly issuer: string;
   /** PEM of all trusted certificates: the CA file for clients. */
   readonly certificates: string;
+  /** If it is waiting: how to continue without waiting. */
+  readonly ways?: readonly WayOut[];
 }

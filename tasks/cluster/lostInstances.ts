@@ -83,7 +83,7 @@ export async function failIfLost(instanceIds: readonly string[]): Promise<void> 
   const lost = await readGroups()
     .then((groups) => readLost(instanceIds, groups))
     .catch(fallBackTo([]));
-  if (lost.length > 0) throw new Fault('InstanceLost', describeLost(lost));
+  if (lost.length > 0) throw new Fault('InstanceLost', describeLost(lost), { member: lost[0] });
 }
 
 /**

@@ -1,5 +1,6 @@
 /** Queries the agents of several members at the same time. */
 
+import type { Wording } from '#model/reports/findings.ts';
 import { describeError } from '../../agent/host/errors.ts';
 import { epochClock, pollUntil } from '../../agent/host/poll.ts';
 import type { Commands } from '../../agent/protocol.ts';
@@ -61,7 +62,7 @@ export async function surveyMembers(
 
 interface Attempt<Result> {
   readonly answer: Result;
-  readonly passing: readonly string[];
+  readonly passing: readonly Wording[];
 }
 
 /**

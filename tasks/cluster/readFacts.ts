@@ -1,3 +1,4 @@
+import { environment } from '../aws/environment.ts';
 import { readGroups } from '../aws/group.ts';
 import { readItem } from '../aws/record.ts';
 import { readResumableLockFacts } from '../lock/lockHolder.ts';
@@ -19,6 +20,7 @@ export async function readFacts(execution: string, timeoutMs?: number, givingUp?
   ]);
   const surveys = await surveyMembers(stayingIds(groups), execution, timeoutMs);
   return {
+    cluster: environment('CLUSTER'),
     bootstrap,
     lock,
     holderEnded,

@@ -1,6 +1,7 @@
 /** Sends the responses of custom resources to CloudFormation (AWS: custom resource response objects). */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { Fault, formatFault } from '#model/reports/faults.ts';
 import { measureJsonBytes, shortenText } from '#model/reports/shortTexts.ts';
 import { describeError } from '../../agent/host/errors.ts';
 import { onceGranted } from '../aws/granted.ts';
@@ -73,7 +74,8 @@ async function outcomeOf(event: CustomResourceEvent, work: () => Promise<Outcome
   } catch (error) {
     const { RequestId, StackId, LogicalResourceId, PhysicalResourceId = `failed-${RequestId}` } = event;
     const leftBytes = mostValueBytes - measureJsonBytes([RequestId, StackId, LogicalResourceId, PhysicalResourceId]);
-    const Reason = shortenText(`${(error as Error).name}: ${describeError(error)}`, leftBytes);
+    const text = error instanceof Fault ? formatFault({ text: error.message, ...error.facts }) : describeError(error);
+    const Reason = shortenText(`${(error as Error).name}: ${text}`, leftBytes);
     return { Status: 'FAILED', Reason, PhysicalResourceId };
   }
 }

@@ -19,7 +19,7 @@ export async function handler(event: CustomResourceEvent): Promise<Outcome> {
   if (event.RequestType !== 'Delete' || !isBeingDeleted(await stackStatus(event.StackId))) return outcome;
   if (isUnderWay(await readItem('adoption')))
     throw new Error(
-      'an adoption is under way: roll it back or complete it (docs/runbook.md#adoption-halted). Then switch the cluster off, and delete the stack again only when status shows that no disk is needed (docs/deleting.md#if-the-deletion-fails)',
+      'an adoption is under way: roll it back or complete it (docs/runbook.md#adoption-halted). Then scale the cluster to zero, and delete the stack again only when status shows that no disk is needed (docs/deleting.md#if-the-deletion-fails)',
     );
   for (const arn of StateMachineArns.split(',')) await stopExecutions(arn, 'the stack of the cluster is being deleted');
   await emptyGroup(event.StackId);

@@ -1,5 +1,6 @@
 import { describePause } from '#model/record/pause.ts';
 import { Fault } from '#model/reports/faults.ts';
+import { joinFindings } from '#model/reports/findings.ts';
 import { environment } from '../aws/environment.ts';
 import { lastLaunchFailure, readPlacement } from '../aws/group.ts';
 import { describeImages } from '../aws/images.ts';
@@ -27,7 +28,7 @@ export const handler: Handler<'planDrill'> = async ({ execution, request }) => {
   const { facts, problems } = await readSettledFacts(readDrillFacts, (read) => drillProblems(read, request.failure));
   const pauses = await readPauses([...stayingIds(facts.groups)]);
   const all = [...pauses.map(describePause), ...problems.lasting, ...problems.passing];
-  if (all.length > 0) throw new Fault('PreflightFailed', `no drill can run in cluster ${cluster}: ${all.join('; ')}`);
+  if (all.length > 0) throw new Fault('PreflightFailed', joinFindings(all, `no drill can run in cluster ${cluster}: `));
   return drillPlan(facts, request, cluster);
 };
 

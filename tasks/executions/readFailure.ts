@@ -17,5 +17,6 @@ export async function readFailure(caught: Caught): Promise<Failure> {
       : null;
   if (explanation === null) return toFailure(caught);
   const { cause: _, summary: __, finding: ___, ...failure } = explanation;
-  return failure;
+  // The request of a nested execution is not the one that the operator can change.
+  return { ...failure, ...(failure.ways && { ways: failure.ways.filter(({ kind }) => kind !== 'amend') }) };
 }

@@ -2,6 +2,7 @@
 
 import { oldestUpdatable } from '#model/record/agentRelease.ts';
 import { Fault } from '#model/reports/faults.ts';
+import { toStart } from '#model/reports/wayOut.ts';
 import { readRedrives } from '../aws/executions.ts';
 import { readItem } from '../aws/record.ts';
 import { isOwnStep, isTakeBack } from '../executions/decide/executionNames.ts';
@@ -30,29 +31,26 @@ export async function refuseStaleTask({ task, input, execution, redrives, parent
   // An execution keeps the definition with which it started.
   if (redrives === undefined || topRedrives === undefined)
     throw new Fault('Redriven', `${top} was started by a release before ${oldestUpdatable}: start a new execution`);
-  if (redrives > 0 && top !== execution) throw new Fault('Redriven', describeNestedRedrive(execution, top));
+  if (redrives > 0 && top !== execution)
+    throw new Fault('Redriven', `${describeNestedRedrive(execution, top)}: continue that operation instead`);
   if (topRedrives === 0) return;
   const lock = await readItem('lock');
   if (!hasResumed(lock, top, topRedrives)) throw new Fault('Redriven', describeRefusedRedrive(lock, top));
 }
 
+const ofMaintenance = { ways: [toStart('do the work that is still due', 'Maintenance')] };
+
 /** A redriven Maintenance starts its last step again. */
 async function refuseStaleStep(execution: string, input: unknown): Promise<void> {
   const parent = (input as { request?: Record<string, string> }).request?.[parentField];
   if (parent !== undefined && (await readRedrives(parent)) === 0) return;
-  throw new Fault(
-    'Redriven',
-    `${execution} has changed nothing, because its input may be stale: start Maintenance again`,
-  );
+  throw new Fault('Redriven', `${execution} has changed nothing, because its input may be stale`, ofMaintenance);
 }
 
 /** @throws Fault `Redriven` for a redriven step of Maintenance, and if the execution no longer holds the lock */
 export async function requireResumable({ execution, input, isAfterLoss }: RedriveInput<unknown>): Promise<void> {
   if (isOwnStep(execution) && !isAfterLoss)
-    throw new Fault(
-      'Redriven',
-      describeNestedRedrive(execution, String(input[parentField]), 'start Maintenance again'),
-    );
+    throw new Fault('Redriven', describeNestedRedrive(execution, String(input[parentField])), ofMaintenance);
   const lock = await readItem('lock');
   if (lock?.holder !== execution) throw new Fault('Redriven', describeRefusedRedrive(lock, execution));
 }

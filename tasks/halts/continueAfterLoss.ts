@@ -2,6 +2,7 @@
 
 import type { LockRecord } from '#model/record/record.ts';
 import { Fault } from '#model/reports/faults.ts';
+import { type Finding, formatFinding, joinFindings } from '#model/reports/findings.ts';
 import { longestSilenceSeconds } from '#model/rules/deadlines.ts';
 import { holdsLock, isEstablishedRegion } from '#model/rules/lockRules.ts';
 import { fallBackTo } from '../../agent/host/errors.ts';
@@ -42,7 +43,7 @@ interface LossFacts {
   /** Those of the expected and the silent instances that AWS reports as lost. */
   readonly lost: readonly string[];
   /** As `whyReleaseHasFailed`. */
-  readonly crash: string | null;
+  readonly crash: Finding | null;
 }
 
 interface LossQuery {
@@ -100,7 +101,7 @@ async function requireQuorum({ execution }: LockHolder, facts: LossFacts): Promi
  * @returns as `whyReleaseHasFailed`
  * @throws Fault as requireQuorum
  */
-export async function watchMembers(holder: LockHolder, lock: LockRecord, timeoutMs?: number): Promise<string | null> {
+export async function watchMembers(holder: LockHolder, lock: LockRecord, timeoutMs?: number): Promise<Finding | null> {
   const facts = await readLossFacts(holder, lock, { timeoutMs }).catch(fallBackTo(null));
   if (facts?.crash === null) await requireQuorum(holder, facts);
   return facts?.crash ?? null;
@@ -150,7 +151,7 @@ export const findLoss: Handler<'findLoss'> = async (input) => {
   await audit({ at, who: execution, what: 'operation waits for full strength', why: what }, `loss-${token}`);
   const getTimeAfter = (seconds: number): string => new Date(facts.askedAtMs + seconds * 1_000).toISOString();
   return {
-    summary: `The operation waits until the cluster has its full strength, and then plans again, because ${what}. The agents replace a lost member themselves: remove none by hand.`,
+    summary: `The operation waits until all members are healthy voters, and then plans again, because ${what}. The agents replace a lost member themselves: remove none by hand.`,
     continues: true,
     what,
     beganAt: at,
@@ -189,14 +190,16 @@ export const checkStrength: Handler<'checkStrength'> = async (input) => {
       waitSeconds,
     };
   }
-  const details = problems.join('; ');
   if (silence !== undefined && facts.lost.length === 0 && isOver(silence.until))
     throw new Fault(
       facts.silent.length > 0 ? 'InstanceNotReachable' : 'MemberNotHealthy',
-      `the cluster has not returned to its full strength, and AWS reports no lost instance: ${details}`,
+      joinFindings(problems, 'the cluster has not returned to full redundancy, and AWS reports no lost instance: '),
       { member: facts.silent[0] },
     );
   if (isOver(deadline))
-    throw new Fault('InstanceLost', `${what}, and the cluster has not returned to its full strength: ${details}`);
-  return { isFull: false, waitsFor: problems, waitSeconds };
+    throw new Fault(
+      'InstanceLost',
+      joinFindings(problems, `${what}, and the cluster has not returned to full redundancy: `),
+    );
+  return { isFull: false, waitsFor: problems.map(formatFinding), waitSeconds };
 };

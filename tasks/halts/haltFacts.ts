@@ -3,7 +3,8 @@
 import type { LockRecord } from '#model/record/record.ts';
 import { Fault, type FaultName } from '#model/reports/faults.ts';
 import type { WayOut } from '#model/reports/wayOut.ts';
-import { buildWait, type HaltFacts } from '../advice/decide/wayOut.ts';
+import { toStart } from '#model/reports/wayOut.ts';
+import { buildResumeInput, buildWait, type HaltFacts } from '../advice/decide/wayOut.ts';
 import { describeSilence } from '../advice/decide/waysWithoutRegion.ts';
 import { readTrustedGenerations } from '../aws/authorityRecord.ts';
 import { readGroups } from '../aws/group.ts';
@@ -73,6 +74,16 @@ export async function explainSwitchOff(failure: Failure): Promise<Failure> {
   return toFailure({ Error: 'ClusterSwitchedOff' satisfies FaultName, Cause: switchedOffText });
 }
 
+/** After a halt, other fields belong to the input that resumes an upgrade. No other operation can take any. */
+export function amendResumption(failure: Failure, lock: LockRecord | null | undefined): Failure {
+  const ways = failure.ways?.flatMap((way) => {
+    if (way.kind !== 'amend') return way;
+    if (lock?.purpose !== 'RollingUpgrade') return [];
+    return toStart(way.goal, 'RollingUpgrade', { ...buildResumeInput(lock), ...way.input });
+  });
+  return { ...failure, ...(ways && { ways }) };
+}
+
 /** Returns undefined if the facts cannot be read. */
 export function readWaysOut(lock: LockRecord, execution: string): Promise<readonly WayOut[] | undefined> {
   return readInTime(readHaltFacts(lock, execution).then(listWaysOut), adviseWithinMs);
@@ -100,7 +111,10 @@ export function withWaysOut<Input extends PlanInput, Plan>(
       const { execution, request } = input;
       const { lock, holderEnded } = (await readInTime(readLockFacts(execution))) ?? {};
       const ways = (lock && holderEnded && (await readWaysOut(lock, execution))) || [];
-      const others = ways.filter((way) => way.input.action !== request.action);
+      const named = [request, ...(error.facts.ways ?? []).map((way) => way.input)].flatMap(
+        ({ action }) => action ?? [],
+      );
+      const others = ways.filter((way) => !named.includes(way.input.action as string));
       throw others.length === 0
         ? error
         : new Fault(error.name, { text: error.message, ways: error.facts.ways }, { ...error.facts, ways: others });

@@ -20,16 +20,21 @@ export async function readSeenCluster(
 ): Promise<Pick<HaltFacts, 'reports' | 'silence'> & { readonly seen: SeenCluster }> {
   const regions = await readActiveRegions();
   const [settings, { groups, ...found }] = await Promise.all([
-    regions.length > 1 ? readItem('settings') : null,
+    regions.length > 1 ? readItem('settings') : readInTime(readItem('settings')),
     readInstances(regions, (instanceId, region) => describeInTime(instanceId, region, execution)),
   ]);
-  const intended = settings?.regions?.filter(({ region }) => regions.includes(region)) ?? 'unknown';
+  const active = settings?.regions?.filter(({ region }) => regions.includes(region)) ?? 'unknown';
   // After the instances, because the last member records its stored data before its instance ends.
   const [recorded, dormant] = await Promise.all([
     readInTime(readRecordedMembers(found.group.instances)),
     readInTime(readItem('dormant')),
   ]);
-  const seen: SeenCluster = { ...found, ...(regions.length > 1 && { regions: intended }), recorded, dormant };
+  const seen: SeenCluster = {
+    ...found,
+    ...(regions.length > 1 ? { regions: active } : { intended: settings?.regions }),
+    recorded,
+    dormant,
+  };
   const layout = groups.map(({ region, desired }) => ({ region, members: desired }));
   return { seen, reports: listReports(found), silence: findSilence(seen, layout) };
 }

@@ -27,9 +27,8 @@ export class InputFault extends Fault {
   readonly wording: Wording;
 
   constructor(field: string, wording: Wording, example?: object) {
-    const problem = renderWording(wording);
-    const sentence = /[.?]$/.test(problem) ? problem : `${problem}.`;
-    super('InvalidInput', `${field} ${example ? `${sentence} Example input: ${JSON.stringify(example)}` : problem}`);
+    const hint = example ? ` (example input: ${JSON.stringify(example)})` : '';
+    super('InvalidInput', `${field} ${renderWording(wording)}${hint}`);
     this.field = field;
     this.wording = wording;
   }

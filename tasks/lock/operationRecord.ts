@@ -23,7 +23,7 @@ const names: Readonly<Record<Item, string>> = {
 export async function readOwnRecord<Name extends Item>(item: Name, token: number): Promise<Items[Name]> {
   const record = await readItem(item);
   if (record?.token === token) return record;
-  throw new Fault('RecordConflict', `the cluster record no longer contains the ${names[item]} with token ${token}`);
+  throw new Fault('RecordConflict', `the DynamoDB table no longer contains the ${names[item]} with token ${token}`);
 }
 
 /**

@@ -1,6 +1,7 @@
 import { type MaintenanceRecord, overdueMetric, type Pending } from '#model/record/maintenanceRecord.ts';
 import { describePause } from '#model/record/pause.ts';
 import { Fault } from '#model/reports/faults.ts';
+import { joinFindings, toFinding } from '#model/reports/findings.ts';
 import { metricNamespace } from '#model/reports/metrics.ts';
 import { environment, maintenanceSettings } from '../aws/environment.ts';
 import { audit, putMaintenance, readItem } from '../aws/record.ts';
@@ -14,7 +15,7 @@ import { withWarnings } from '../upgrade/decide/summaries.ts';
 import type { MaintenanceFacts } from './decide/facts.ts';
 import { backupProblems, jobsOf, nextStep, warnOfRotations } from './decide/nextStep.ts';
 import { newsIn, pendingOf } from './decide/pending.ts';
-import { stopText } from './decide/stops.ts';
+import { describeStop } from './decide/stops.ts';
 import { dayMs } from './decide/window.ts';
 import { stopIfPatchCrashes } from './endedPatch.ts';
 import { checkPatch, lacksBakeTime } from './patchChecks.ts';
@@ -56,12 +57,12 @@ export const handler: Handler<'chooseMaintenance'> = async ({ execution, run, tr
   if (next.step === 'refused')
     throw new Fault(
       'PreflightFailed',
-      `the maintenance of cluster ${environment('CLUSTER')} did not start: ${problems.join('; ')}`,
+      joinFindings(problems, `the maintenance of cluster ${environment('CLUSTER')} did not start: `),
     );
   if (next.input !== undefined) await recordStep(!run.scheduled, next.input.to);
   const steps = jobs.map(({ text }) => text);
   const waitsFor = [
-    ...(stop === null ? [] : [stopText(stop)]),
+    ...(stop === null ? [] : [describeStop(stop)]),
     ...(run.scheduled ? pauses.map(describePause) : []),
     ...(jobs.length > 0 || isUnsure ? problems : []),
     ...skipsFor,
@@ -69,10 +70,16 @@ export const handler: Handler<'chooseMaintenance'> = async ({ execution, run, tr
   // The plans of a window's steps have these warnings too, but no operator reads those.
   const clientWarnings = jobs.length + tried.length > 0 ? await readClientWarnings() : [];
   const linked = next.input && { input: { ...next.input, [parentField]: execution } };
+  const { ways = [] } = joinFindings(waitsFor);
+  const sentences = {
+    pending: pending.map(({ text }) => text),
+    steps,
+    waitsFor: waitsFor.map((why) => toFinding(why).text),
+  };
   return {
     ...next,
     ...linked,
-    report: withWarnings({ pending: pending.map(({ text }) => text), steps, waitsFor }, [
+    report: withWarnings({ ...sentences, ...(ways.length > 0 && { ways }) }, [
       ...warnings,
       ...clientWarnings,
       ...regionWarnings,

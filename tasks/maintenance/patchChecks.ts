@@ -1,5 +1,6 @@
 /** Checks a patch release that is due against the application. */
 
+import type { Wording } from '#model/reports/findings.ts';
 import { warnOfClientEffects } from '#model/versions/clientEffects.ts';
 import { readItem } from '../aws/record.ts';
 import {
@@ -16,7 +17,7 @@ import type { Job } from './tasks.ts';
 export interface PatchChecks {
   /** Why this Maintenance skips the patch. Its other work continues. */
   readonly skipsFor: readonly string[];
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Wording[];
 }
 
 export async function checkPatch(facts: MaintenanceFacts, jobs: readonly Job[]): Promise<PatchChecks> {

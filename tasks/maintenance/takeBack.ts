@@ -4,7 +4,9 @@ import type { Stop } from '#model/record/maintenanceRecord.ts';
 import { describePause } from '#model/record/pause.ts';
 import type { LockRecord, UpgradeRecord } from '#model/record/record.ts';
 import { Fault } from '#model/reports/faults.ts';
+import { toFinding, type Wording } from '#model/reports/findings.ts';
 import type { WayOut } from '#model/reports/wayOut.ts';
+import { ownProgram, toRun } from '#model/reports/wayOut.ts';
 import { readGroups } from '../aws/group.ts';
 import { readItem } from '../aws/record.ts';
 import { stayingIds } from '../cluster/decide/groupInstances.ts';
@@ -13,10 +15,12 @@ import { isTakeBack } from '../executions/decide/executionNames.ts';
 import { readHaltFacts } from '../halts/haltFacts.ts';
 import { parentField } from '../input/machineInput.ts';
 import { listWaysOfUpgrade } from '../upgrade/decide/waysOfUpgrade.ts';
-import { listHarmfulPatchStops, stopText } from './decide/stops.ts';
+import { describeStop, listHarmfulPatchStops } from './decide/stops.ts';
 import type { MaintenanceTasks } from './tasks.ts';
 
 type Choice = MaintenanceTasks['chooseMaintenance'];
+
+const seeWayBack = toRun('see how to roll back the patch', ownProgram, 'status');
 
 /**
  * Returns the step that takes the patch back. The stop is recorded already, and the window's end does not apply.
@@ -27,22 +31,26 @@ export async function takeBackOrStop(
   stop: Stop,
 ): Promise<Choice['output']> {
   const lock = await readItem('lock');
-  const stopWith = (...sentences: string[]) =>
-    new Fault('MaintenanceStopped', [stopText(stop), ...sentences].join('. '));
+  function stopWith(outcome?: Wording): Fault {
+    const findings = [describeStop(stop), ...(outcome ? [toFinding(outcome)] : [])];
+    // The maintenance resumes last.
+    const ways = findings.toReversed().flatMap((finding) => finding.ways ?? []);
+    return new Fault('MaintenanceStopped', findings.map(({ text }) => text).join('. '), { ways });
+  }
   if (tried.includes('takeBack')) throw stopWith(describeResult(await readItem('upgrade')));
   const isHalted = lock?.purpose === 'RollingUpgrade' && tried.at(-1) === 'patch';
   if (!isHalted && stop.returnsTo === undefined) throw stopWith();
   if (isHalted && listHarmfulPatchStops(lock).length === 0)
-    throw stopWith('The upgrade keeps the lock: run status for the way back');
+    throw stopWith({ text: 'The upgrade keeps the lock', ways: [seeWayBack] });
   const input: WayOut['input'] = isHalted ? await chooseWayOutOfHalt(lock, execution) : { to: stop.returnsTo };
   const [pause] = run.scheduled ? await readPauses(stayingIds(await readGroups())) : [];
   if (pause !== undefined)
-    throw stopWith(`The patch was not taken back: ${describePause(pause)}`, 'Run status for the way back');
+    throw stopWith({ text: `The patch was not rolled back: ${describePause(pause)}`, ways: [seeWayBack] });
   return {
     step: 'takeBack',
     input: { ...input, [parentField]: execution },
     tried: [...tried, 'takeBack'],
-    report: { pending: [], steps: [`take the patch back, because ${stop.what}`], waitsFor: [] },
+    report: { pending: [], steps: [`roll back the patch, because ${stop.what}`], waitsFor: [] },
   };
 }
 
@@ -54,8 +62,11 @@ async function chooseWayOutOfHalt(lock: LockRecord, execution: string): Promise<
 }
 
 /** Only a way back that has seen every member healthy finishes its hop. */
-function describeResult(upgrade: UpgradeRecord | null): string {
+function describeResult(upgrade: UpgradeRecord | null): Wording {
   if (upgrade?.endedAt !== undefined && upgrade.current === undefined && isTakeBack(upgrade.execution))
-    return `Maintenance has taken the patch back: every member runs etcd ${upgrade.to}`;
-  return 'Maintenance has failed to take the patch back. The newest execution of RollingUpgrade has the cause, and status the next step';
+    return `Maintenance has rolled back the patch: every member runs etcd ${upgrade.to}`;
+  return {
+    text: 'Maintenance has failed to roll back the patch. The newest execution of RollingUpgrade has the cause',
+    ways: [seeWayBack],
+  };
 }

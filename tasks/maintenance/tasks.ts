@@ -1,5 +1,6 @@
 /** The tasks of Maintenance. The function of RotateInstances runs them, since it has most of their permissions. */
 
+import type { WayOut } from '#model/reports/wayOut.ts';
 import { lockAccess, type Permissions } from '../permissions.ts';
 import { replacementTasks } from '../rotation/tasks.ts';
 import type { Caught } from '../sharedTasks.ts';
@@ -47,6 +48,8 @@ export interface MaintenanceReport {
   readonly waitsFor: readonly string[];
   /** About the patch release that is due, and clients that cannot connect again after the work. Absent if there are none. */
   readonly warnings?: readonly string[];
+  /** Of `waitsFor` and `warnings`. */
+  readonly ways?: readonly WayOut[];
 }
 
 const stopAccess = [

@@ -1,6 +1,7 @@
 /** The steps of MultiregionMigration that move one member. */
 
 import { Fault } from '#model/reports/faults.ts';
+import { joinFindings } from '#model/reports/findings.ts';
 import { readGroup, readGroups, setDesiredCapacity, terminateInstance } from '../aws/group.ts';
 import { audit } from '../aws/record.ts';
 import { stayingIds, stayingInstances } from '../cluster/decide/groupInstances.ts';
@@ -34,7 +35,7 @@ export const chooseMove: Handler<'chooseMove'> = async (input) => {
   if (choice.verdict === 'halted')
     throw new Fault(
       'MemberNotHealthy',
-      `the region change stopped before the next member: ${choice.problems.join('; ')}`,
+      joinFindings(choice.problems, 'the region change stopped before the next member: '),
     );
   if (choice.move.step === 'done')
     // If an instance has started since the groups were read, the next move removes it by name.

@@ -1,5 +1,6 @@
 import type { ClusterSettings } from '#model/record/clusterSettings.ts';
 import { Fault } from '#model/reports/faults.ts';
+import { joinFindings, type Wording } from '#model/reports/findings.ts';
 import { environment } from '../aws/environment.ts';
 import type { GroupState } from '../aws/group.ts';
 import { readGroup } from '../aws/group.ts';
@@ -78,10 +79,10 @@ export const handler: Handler<'planRegionChange'> = async ({ execution, request 
   return { ...planned.plan, ...(clientNeeds.length > 0 && { clientNeeds }) };
 };
 
-function refuse(why: readonly string[]): Fault {
+function refuse(why: readonly Wording[]): Fault {
   return new Fault(
     'PreflightFailed',
-    `the regions of cluster ${environment('CLUSTER')} cannot be changed: ${why.join('; ')}`,
+    joinFindings(why, `the regions of cluster ${environment('CLUSTER')} cannot be changed: `),
   );
 }
 
@@ -148,7 +149,7 @@ async function checkLinks(
   if (groups.length === 0) return { problems: [], networks: [] };
   if (settings === null) {
     const problem =
-      'the cluster record lacks the settings: change recordTtlSeconds and deploy, which writes them again';
+      'the DynamoDB table lacks the settings: change recordTtlSeconds and deploy, which writes them again';
     return { problems: [problem], networks: [] };
   }
   const { links, networks } = await readLinks(cluster, groups, settings.hostedZone.id);

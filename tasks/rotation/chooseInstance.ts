@@ -1,5 +1,6 @@
 import type { RotationRecord } from '#model/record/rotationRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
+import { joinFindings, type Wording } from '#model/reports/findings.ts';
 import type { GroupState } from '../aws/group.ts';
 import { suspendProcesses } from '../aws/group.ts';
 import { whyMembersAreMissing } from '../cluster/decide/fullStrength.ts';
@@ -35,7 +36,7 @@ export const handler: Handler<'chooseInstance'> = async (input) => {
   const record = await withPauseAsEnd(stored, stored.instances);
   // An upgrade names instances too, but halts for a member that is not healthy.
   const mayBeRemedy = purpose === 'RotateInstances' || record.isRollback;
-  const listProblems = (reports: readonly MemberReport[]): readonly string[] => [
+  const listProblems = (reports: readonly MemberReport[]): readonly Wording[] => [
     ...healthProblems(reports),
     ...stuckNamesProblems(record, reports),
   ];
@@ -50,7 +51,7 @@ export const handler: Handler<'chooseInstance'> = async (input) => {
   const sick = mayBeRemedy ? findSickInstance(record, reports) : null;
   const problems = listProblems(withoutInstance(reports, sick));
   if (problems.length > 0)
-    throw new Fault('MemberNotHealthy', `the rotation stopped before the next instance: ${problems.join('; ')}`);
+    throw new Fault('MemberNotHealthy', joinFindings(problems, 'the rotation stopped before the next instance: '));
   const next = await chooseStepInAllGroups(input, groups, record, { reports, sick });
   await writeOwnRecord(next.record);
   if (next.step === 'done') {

@@ -1,3 +1,4 @@
+import { joinFindings } from '#model/reports/findings.ts';
 import { readGroups } from '../aws/group.ts';
 import { readItem } from '../aws/record.ts';
 import { seemsQuorumLost } from '../cluster/decide/lostQuorum.ts';
@@ -14,5 +15,5 @@ export const handler: Handler<'judgeCluster'> = async ({ execution }) => {
     const problems = healthProblems(reports);
     return { answer: problems, passing: seemsQuorumLost(reports) ? [] : problems };
   });
-  return { verdict: reasons.length === 0 ? 'clear' : 'unclear', reason: reasons.join('; ') };
+  return { verdict: reasons.length === 0 ? 'clear' : 'unclear', reason: joinFindings(reasons).text };
 };

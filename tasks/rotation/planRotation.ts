@@ -1,4 +1,5 @@
 import { Fault } from '#model/reports/faults.ts';
+import { joinFindings } from '#model/reports/findings.ts';
 import { environment, maintenanceSettings } from '../aws/environment.ts';
 import { readGroups } from '../aws/group.ts';
 import { readItem } from '../aws/record.ts';
@@ -28,7 +29,7 @@ export const handler: Handler<'planRotation'> = async ({ execution, request }) =
   if (all.length > 0)
     throw new Fault(
       'PreflightFailed',
-      `the instances of cluster ${environment('CLUSTER')} cannot be replaced: ${all.join('; ')}`,
+      joinFindings(all, `the instances of cluster ${environment('CLUSTER')} cannot be replaced: `),
     );
   const unknown = describeUnknownInstances(facts, request);
   if (unknown !== null) throw new Fault('InvalidInput', unknown);
@@ -48,5 +49,13 @@ export async function readRotationFacts(execution: string): Promise<PreflightFac
     readGroups(),
   ]);
   const reports = await describeMembers(listSettledInAllGroups(rotation, groups), execution);
-  return { created: bootstrap?.createdAt !== undefined, lock, holderEnded, groups, rotation, reports };
+  return {
+    cluster: environment('CLUSTER'),
+    created: bootstrap?.createdAt !== undefined,
+    lock,
+    holderEnded,
+    groups,
+    rotation,
+    reports,
+  };
 }

@@ -1,4 +1,5 @@
 import { Fault } from '#model/reports/faults.ts';
+import { joinFindings } from '#model/reports/findings.ts';
 import type { GroupState } from '../aws/group.ts';
 import { judgeClusterHealth } from '../cluster/decide/clusterHealth.ts';
 import { describeSilent } from '../cluster/decide/fullStrength.ts';
@@ -44,10 +45,15 @@ export async function awaitHealth<Answer>(
   const reports = toReports(cluster.answers);
   const silent = reports.filter(({ description }) => description === null).map(({ instanceId }) => instanceId);
   if (allowsRepairs && seemsQuorumLost(reports))
-    throw new Fault('InstanceLost', `${describeSilent(silent)}, and the other members have no leader`);
+    throw new Fault('InstanceLost', `${describeSilent(silent)}, and the other members have no leader`, {
+      member: silent[0],
+    });
   // The history shows this after each attempt, so it has to be true both during the wait and after the halt.
   throw new Fault(
     'MemberNotHealthy',
-    `the ${nouns[purpose] ?? 'operation'} waits about two minutes for all members to be healthy before it halts: ${problems.join('; ')}`,
+    joinFindings(
+      problems,
+      `the ${nouns[purpose] ?? 'operation'} waits about two minutes for all members to be healthy before it halts: `,
+    ),
   );
 }

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { Fault } from '#model/reports/faults.ts';
+import { joinFindings } from '#model/reports/findings.ts';
 import { type MemberSurvey, toReports } from '../cluster/decide/clusterFacts.ts';
 import { listDepartedMembers, whyMembersAreMissing } from '../cluster/decide/fullStrength.ts';
 import { stayingIds } from '../cluster/decide/groupInstances.ts';
@@ -94,7 +95,7 @@ async function queryAndChoose(input: ChoiceInput, change: CheckedChange, allowsR
   if (choice.verdict === 'halted')
     throw new Fault(
       'MemberNotHealthy',
-      `the ${change.change} stopped before the next member: ${choice.problems.join('; ')}`,
+      joinFindings(choice.problems, `the ${change.change} stopped before the next member: `),
     );
   return choice.next;
 }

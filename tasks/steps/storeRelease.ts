@@ -1,9 +1,5 @@
 import { Fault } from '#model/reports/faults.ts';
-import {
-  describeMissingRelease,
-  explainMissingReleases,
-  type MissingRelease,
-} from '#model/versions/missingReleases.ts';
+import { describeMissingRelease, type MissingRelease, reportMissingReleases } from '#model/versions/missingReleases.ts';
 import { listArchitectures } from '#model/versions/releases.ts';
 import { bucketKeys } from '../../agent/protocol.ts';
 import { environment, readMemberArch } from '../aws/environment.ts';
@@ -60,6 +56,6 @@ function toFault(missing: readonly MissingRelease[]): Fault {
   const mayPass = missing.every(({ obstacle }) => obstacle === 'unreachable');
   return new Fault(
     mayPass ? 'ReleaseNotReachable' : 'ReleaseUnavailable',
-    explainMissingReleases(missing, environment('BUCKET')),
+    reportMissingReleases(missing, environment('BUCKET')),
   );
 }

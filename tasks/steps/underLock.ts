@@ -14,7 +14,7 @@ import { listDeparted } from '../cluster/decide/fullStrength.ts';
 import { areSwitchedOff } from '../cluster/decide/groupInstances.ts';
 import { addStoringFailure, explain } from '../executions/decide/explainError.ts';
 import { readFailure } from '../executions/readFailure.ts';
-import { explainSilence, explainSwitchOff, readWaysOut } from '../halts/haltFacts.ts';
+import { amendResumption, explainSilence, explainSwitchOff, readWaysOut } from '../halts/haltFacts.ts';
 import { readInTime } from '../halts/readInTime.ts';
 import { buildLock } from '../lock/decide/lockRules.ts';
 import { lockFactsOf } from '../lock/lockHolder.ts';
@@ -91,9 +91,10 @@ export async function freeLock(before: LockRecord, who: string, why: string): Pr
 
 /** Returns the error that a state machine caught as data, and as sentences for the console. */
 export const explainFailure: Handler<'explainFailure'> = async ({ failure: caught, halting, isNested, stateInput }) => {
-  const failure = await explainSwitchOff(addStoringFailure(await readFailure(caught), stateInput?.notStored));
-  if (halting === undefined) return explain(await explainSilence(failure));
+  const found = await explainSwitchOff(addStoringFailure(await readFailure(caught), stateInput?.notStored));
+  if (halting === undefined) return explain(await explainSilence(found));
   const lock = await readInTime(readItem('lock'));
+  const failure = amendResumption(found, lock);
   if (isNested) return { ...explain(failure), ...summarizeFailedStep(halting, failure, lock) };
   const [withSilence, groups, ways] = await Promise.all([
     explainSilence(failure),

@@ -1,5 +1,7 @@
 /** The steps of MigrateToTls, in their order. */
+
 import { Fault } from '#model/reports/faults.ts';
+import { joinFindings } from '#model/reports/findings.ts';
 import { clusterTransport } from '#model/security/transport.ts';
 import { environment, memberHealthyTimeoutMs } from '../aws/environment.ts';
 import { readGroups } from '../aws/group.ts';
@@ -39,7 +41,7 @@ export const planTlsMigration: Handler<'planTlsMigration'> = async ({ execution,
   const passing = facts.holderEnded ? [] : problems.passing;
   const all = [...problems.lasting, ...passing];
   if (all.length > 0)
-    throw new Fault('PreflightFailed', `cluster ${cluster} cannot be reconfigured: ${all.join('; ')}`);
+    throw new Fault('PreflightFailed', joinFindings(all, `cluster ${cluster} cannot be reconfigured: `));
   return buildMigrationPlan(facts, request, cluster);
 };
 
@@ -51,7 +53,7 @@ async function planAbandonment(execution: string, cluster: string): Promise<Migr
     readItem('bootstrap'),
   ]);
   const lockedBy = lockProblems({ lock, holderEnded });
-  if (lockedBy.length > 0) throw new Fault('PreflightFailed', lockedBy.join('; '));
+  if (lockedBy.length > 0) throw new Fault('PreflightFailed', joinFindings(lockedBy));
   const from = clusterTransport(bootstrap, record).settled;
   const steps = ['The members stay as they are, and the lock is released.'];
   return { cluster, from, to: record?.moving ?? from, transports: [], order: [], steps };
@@ -98,6 +100,7 @@ export const chooseTransport: Handler<'chooseTransport'> = async (input) => {
     throw new Fault(
       'MemberNotHealthy',
       `the migration stopped before the next step: ${silent.map(({ instanceId, problem }) => `${instanceId} does not report its transport (${problem})`).join('; ')}`,
+      { member: silent[0]?.instanceId },
     );
   const next = chooseNextTransport(surveys, request.to);
   const served = findServedTransport(surveys);

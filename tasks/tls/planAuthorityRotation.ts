@@ -1,4 +1,5 @@
 import { Fault } from '#model/reports/faults.ts';
+import { joinFindings, type Wording } from '#model/reports/findings.ts';
 import { environment } from '../aws/environment.ts';
 import { readItem } from '../aws/record.ts';
 import { isUpdateUnfinished, stackStatus } from '../aws/stacks.ts';
@@ -49,6 +50,9 @@ async function checkAndPlanAbandonment(
   return planAbandonedAuthority(authorities, cluster);
 }
 
-function refusal(cluster: string, why: readonly string[]): Fault {
-  return new Fault('PreflightFailed', `the certificate authority of ${cluster} cannot be replaced: ${why.join('; ')}`);
+function refusal(cluster: string, why: readonly Wording[]): Fault {
+  return new Fault(
+    'PreflightFailed',
+    joinFindings(why, `the certificate authority of ${cluster} cannot be replaced: `),
+  );
 }

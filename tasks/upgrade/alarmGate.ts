@@ -3,6 +3,8 @@
 import type { AlarmGate, AlarmHalt } from '#model/record/alarmGate.ts';
 import type { UpgradeRecord } from '#model/record/record.ts';
 import { Fault } from '#model/reports/faults.ts';
+import { joinFindings } from '#model/reports/findings.ts';
+import { toAmend } from '#model/reports/wayOut.ts';
 import { fallBackTo } from '../../agent/host/errors.ts';
 import { readGroups } from '../aws/group.ts';
 import { readItem } from '../aws/record.ts';
@@ -47,13 +49,13 @@ export async function gatePlan(
   const problems = listAlarmProblems(states);
   // The refusal of a halted upgrade names its ways out, and must not lead to a release that raises the alarm.
   const isHalted = lock?.holder !== undefined && states.firing.length > 0;
-  const override = '. To upgrade without the alarms, add "ignoreAlarms": true';
+  const omits = request.bakeTimeSeconds === undefined ? {} : { omits: ['bakeTimeSeconds'] };
+  const ways = isHalted ? [] : [toAmend('upgrade without the alarms', { ignoreAlarms: true }, omits)];
   // After a redrive or a lost instance, the hop's first check halts the execution, and names the way back.
   if (problems.length > 0 && upgrade?.execution !== execution)
-    throw new Fault(
-      'PreflightFailed',
-      `cluster ${plan.cluster} cannot be upgraded now: ${problems.join('; ')}${isHalted ? '' : override}`,
-    );
+    throw new Fault('PreflightFailed', joinFindings(problems, `cluster ${plan.cluster} cannot be upgraded now: `), {
+      ways,
+    });
   const warnings = [
     ...warnOfMissingData(states.withoutData),
     ...warnOfSlowAlarms(states, bakeSeconds),
@@ -98,7 +100,7 @@ export const checkAlarms: Handler<'checkAlarms'> = async (input) => {
   // The states before the first check and after the last one query the members themselves.
   const crash = lock.bake === undefined || check.isOver ? null : await watchMembers(input, lock);
   if (crash === null) return check;
-  await recordCrash(input, crash);
+  await recordCrash(input, crash.text);
   throw new Fault('MemberNotHealthy', crash);
 };
 

@@ -1,5 +1,6 @@
 import type { LockRecord, UpgradeRecord } from '#model/record/record.ts';
 import { Fault } from '#model/reports/faults.ts';
+import { joinFindings, type Wording } from '#model/reports/findings.ts';
 import { environment } from '../aws/environment.ts';
 import type { ClusterFacts, MemberSurvey } from '../cluster/decide/clusterFacts.ts';
 import { toReports } from '../cluster/decide/clusterFacts.ts';
@@ -7,7 +8,6 @@ import { whyMembersAreMissing } from '../cluster/decide/fullStrength.ts';
 import { readPlannedGroups } from '../cluster/lostInstances.ts';
 import { retryBetweenMembers } from '../cluster/queryAgents.ts';
 import { readFacts } from '../cluster/readFacts.ts';
-import { withSummary } from '../executions/decide/withSummary.ts';
 import { renewLease } from '../lock/lease.ts';
 import { readOwnRecord, writeOwnRecord } from '../lock/operationRecord.ts';
 import type { Handler } from '../operations.ts';
@@ -38,14 +38,14 @@ export const handler: Handler<'chooseHop'> = async (input) => {
   const facts = await readFactsForHop(input, resolved, lock, record);
   const withReleases = await addObtainableReleases(facts, resolved);
   const planned = planUpgrade(withReleases, resolved, environment('CLUSTER'));
-  if (planned.verdict === 'refused') throw new Fault('UpgradeNotPossible', planned.reasons.join('; '));
+  if (planned.verdict === 'refused') throw new Fault('UpgradeNotPossible', joinFindings(planned.reasons));
   const { hops, order } = planned.plan;
   const [hop] = hops;
   // Only a revival begins with silent instances. The steps after it wait for them, or for their successors.
   const members = order.filter(({ version }) => version !== '').map(({ member }) => member);
   const { strategy } = record;
   const done = record.done.length;
-  const summarized = (next: Omit<NextHop, 'summary'>): NextHop => withSummary(next, summarizeHop(next, request));
+  const summarized = (next: Omit<NextHop, 'summary'>): NextHop => summarizeHop(next, request);
   if (hop === undefined)
     return summarized({
       step: 'done',
@@ -96,13 +96,16 @@ async function readFactsForHop(
     return { answer: { facts: current, problems: passing }, passing };
   });
   if (problems.length === 0) return facts;
-  throw new Fault('MemberNotHealthy', `the upgrade stopped before the next hop: ${problems.join('; ')}`);
+  throw new Fault('MemberNotHealthy', joinFindings(problems, 'the upgrade stopped before the next hop: '));
 }
 
-function listUnknowns(facts: ClusterFacts, { current }: UpgradeRecord): readonly string[] {
+function listUnknowns(facts: ClusterFacts, { current }: UpgradeRecord): readonly Wording[] {
   const silent = listSilentMembers(facts);
   if (silent.length > 0)
-    return silent.map(({ instanceId, problem }) => `${instanceId} does not report its etcd release (${problem})`);
+    return silent.map(({ instanceId: member, problem }) => ({
+      text: `${member} does not report its etcd release (${problem})`,
+      member,
+    }));
   // If the v2 keys are unknown, the next release could make them inaccessible to clients. A rollback keeps them
   // accessible, and may be the cure for a member that cannot list them.
   return current?.back ? [] : v2Problems(facts);

@@ -16,7 +16,7 @@ import { refuseLateV2Clients } from './v2Clients.ts';
 
 export async function readHopCheck(hop: Hop): Promise<SurveyCheck> {
   const [bootstrap, upgrade] = await Promise.all([readItem('bootstrap'), readItem('upgrade')]);
-  const unused = { lock: null, holderEnded: false, rotation: null, groups: [], releases: [] };
+  const unused = { cluster: '', lock: null, holderEnded: false, rotation: null, groups: [], releases: [] };
   return (surveys) => checkHopConditions({ ...unused, bootstrap, upgrade, surveys }, hop);
 }
 

@@ -43,7 +43,7 @@ export const findCrashesOrLoss: Handler<'findLoss'> = async (input) => {
   const what = `etcd exits repeatedly on ${crashing.join(', ')}`;
   const now = new Date();
   return {
-    summary: `The way back plans again, because ${what}. The new plan starts these members with the old release first.`,
+    summary: `The return to the old release plans again, because ${what}. The new plan starts these members with the old release first.`,
     continues: true,
     what,
     beganAt: now.toISOString(),

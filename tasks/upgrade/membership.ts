@@ -1,6 +1,8 @@
 /** Decides which instances join under the lock of an upgrade, and restores the group of a hop that replaces them. */
 
 import type { UpgradeRecord } from '#model/record/record.ts';
+import type { Wording } from '#model/reports/findings.ts';
+import { toStart } from '#model/reports/wayOut.ts';
 import { isOlderMinor } from '#model/versions/versions.ts';
 import { readGroups } from '../aws/group.ts';
 import { readItem } from '../aws/record.ts';
@@ -66,15 +68,15 @@ export const restoreGroup: Handler<'restoreGroup'> = async (input) => {
 };
 
 /** Removes a surplus member that was kept for the quorum. Returns a warning if the group is still not restored. */
-export async function restoreGroupAtEnd(holder: LockHolder, isAbandoned: boolean): Promise<readonly string[]> {
-  const isRestored = async (): Promise<boolean> => findUnrestoredRotation(await readItem('rotation')) === null;
-  if (await isRestored()) return [];
+export async function restoreGroupAtEnd(holder: LockHolder, isAbandoned: boolean): Promise<readonly Wording[]> {
+  const readOwed = async () => findUnrestoredRotation(await readItem('rotation'));
+  if ((await readOwed()) === null) return [];
   // An abandonment has just tried it.
   if (!isAbandoned) await restoreGroup(holder);
-  if (await isRestored()) return [];
-  return [
-    'the Auto Scaling group can still have a surplus instance: start RotateInstances once all members are healthy',
-  ];
+  const owed = await readOwed();
+  if (owed === null) return [];
+  const ways = [toStart('remove it once all members are healthy', 'RotateInstances', { reason: owed.reason })];
+  return [{ text: 'the Auto Scaling group can still have a surplus instance', ways }];
 }
 
 /**

@@ -1,4 +1,5 @@
 import { Fault } from '#model/reports/faults.ts';
+import { joinFindings } from '#model/reports/findings.ts';
 import { fallBackTo } from '../../agent/host/errors.ts';
 import { readHasRevocations } from '../aws/authorityRecord.ts';
 import { environment } from '../aws/environment.ts';
@@ -43,11 +44,11 @@ export const handler: Handler<'planUpgrade'> = async ({ execution, request }) =>
   const { last } = (await readItem('backup')) ?? {};
   const planned = planUpgrade(facts, request, cluster, last === undefined ? null : { key: last.key, at: last.at });
   if (planned.verdict === 'refused' && facts.surveys.every(({ survey }) => survey !== null))
-    throw new Fault('UpgradeNotPossible', `cluster ${cluster}: ${[...planned.reasons, ...all].join('; ')}`);
+    throw new Fault('UpgradeNotPossible', joinFindings([...planned.reasons, ...all], `cluster ${cluster}: `));
   if (all.length > 0)
-    throw new Fault('PreflightFailed', `cluster ${cluster} cannot be upgraded now: ${all.join('; ')}`);
+    throw new Fault('PreflightFailed', joinFindings(all, `cluster ${cluster} cannot be upgraded now: `));
   if (planned.verdict === 'refused')
-    throw new Fault('UpgradeNotPossible', `cluster ${cluster}: ${planned.reasons.join('; ')}`);
+    throw new Fault('UpgradeNotPossible', joinFindings(planned.reasons, `cluster ${cluster}: `));
   const found = isOwnStep(execution) ? (await readItem('maintenance'))?.releases : undefined;
   const plan = withWarnings(planned.plan, warnOfWaitingPatch(planned.plan.to, found ?? {}));
   const gated = await gatePlan(plan, { execution, request }, facts, alarmGate);
@@ -61,8 +62,8 @@ export const handler: Handler<'planUpgrade'> = async ({ execution, request }) =>
 async function checkAndPlanAbandonment(execution: string, cluster: string): Promise<UpgradePlan> {
   const [{ lock, holderEnded }, upgrade] = await Promise.all([readResumableLockFacts(execution), readItem('upgrade')]);
   const lockedBy = lockProblems({ lock, holderEnded });
-  if (lockedBy.length > 0) throw new Fault('PreflightFailed', `cluster ${cluster}: ${lockedBy.join('; ')}`);
+  if (lockedBy.length > 0) throw new Fault('PreflightFailed', joinFindings(lockedBy, `cluster ${cluster}: `));
   const planned = planAbandonment({ lock, upgrade }, cluster);
   if (planned.verdict === 'planned') return planned.plan;
-  throw new Fault('UpgradeNotPossible', `cluster ${cluster}: ${planned.reasons.join('; ')}`);
+  throw new Fault('UpgradeNotPossible', joinFindings(planned.reasons, `cluster ${cluster}: `));
 }

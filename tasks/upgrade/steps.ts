@@ -77,7 +77,11 @@ export const chooseMember: Handler<'chooseMember'> = async (input) => {
   if (stored !== null && input.hop.watchesV2Clients) await refuseLateV2Clients(stored, input.execution);
   const record = stored && (await withPauseAsEnd(stored, next.step === 'done' ? [] : [next.member]));
   if (next.step !== 'done' && record !== null && isLate(record, new Date().toISOString()))
-    throw new Fault('TimeIsUp', `the upgrade stopped before ${next.member}, because its time ended at ${record.until}`);
+    throw new Fault(
+      'TimeIsUp',
+      `the upgrade stopped before ${next.member}, because its time ended at ${record.until}`,
+      { member: next.member },
+    );
   // A state has one ResultPath, and the console shows the top level first. So the task returns the whole state.
   return withSummary({ ...input.stateInput, next }, summarizeStep(next, input.hop, environment('CLUSTER')));
 };

@@ -1,5 +1,7 @@
 /** Tasks of RollingUpgrade and UpgradeHop. Hops that replace instances also call tasks of `rotation`. */
+
 import type { V2CountsByMember } from '#model/reports/v2Use.ts';
+import type { WayOut } from '#model/reports/wayOut.ts';
 import type { ReportedVersion } from '../../agent/protocol.ts';
 import { lockAccess, type Permissions, watchAccess } from '../permissions.ts';
 import { type CheckedRotation, replacementTasks } from '../rotation/tasks.ts';
@@ -150,6 +152,8 @@ export interface UpgradePlan {
   readonly resumedFrom: string | null;
   /** Absent if there are none. */
   readonly warnings?: readonly string[];
+  /** Of the warnings. */
+  readonly ways?: readonly WayOut[];
 }
 
 export interface HopMember {
@@ -219,6 +223,8 @@ export interface NextHop {
   readonly backups: readonly string[];
   /** Members that have joined after the hop was prepared. Empty if there are none. */
   readonly unprepared: readonly HopMember[];
+  /** How to continue, if the upgrade pauses after this hop. */
+  readonly ways?: readonly WayOut[];
 }
 
 /** Input of the states that replace instances. */
@@ -246,6 +252,8 @@ export interface UpgradeReport {
   readonly hops: readonly { readonly to: string; readonly endedAt: string }[];
   /** Absent if there are none. */
   readonly warnings?: readonly string[];
+  /** Of the warnings. */
+  readonly ways?: readonly WayOut[];
 }
 
 const settingRepairs = [...lockAccess, 'describeGroup', 'suspendProcesses', 'resumeProcesses'] as const;

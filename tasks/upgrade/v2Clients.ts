@@ -111,7 +111,7 @@ async function refuseUse(
   const [first] = uses;
   if (first === undefined) return;
   const changed = await readChangedKeys(first, before, after, execution);
-  throw new Fault('V2ApiInUse', describeV2Use(uses, changed, period));
+  throw new Fault('V2ApiInUse', describeV2Use(uses, changed, period), { member: first.member });
 }
 
 /** Returns null if the keys are unknown. Every member has the same v2 store, so one is enough. */

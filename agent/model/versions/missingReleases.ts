@@ -1,4 +1,6 @@
 /** Words why releases cannot be installed, and what to do. Plans, tasks and agents all use this text. Pure. */
+import { type Finding, formatFinding } from '../reports/findings.ts';
+import { toRun } from '../reports/wayOut.ts';
 import { type Arch, officialSha256, officialUrl } from './releases.ts';
 
 /** Why an official release cannot be installed. */
@@ -31,27 +33,26 @@ export function describeMissingRelease({ version, arch, obstacle, detail }: Miss
   return `etcd ${version} for ${arch} ${findings[obstacle]} (${detail})`;
 }
 
-/** Returns a text of several lines, in which each command has its own. */
-export function explainMissingReleases(missing: readonly MissingRelease[], bucket: string): string {
+/** The commands that upload the releases are its ways out. */
+export function reportMissingReleases(missing: readonly MissingRelease[], bucket: string): Finding {
   const select = (...obstacles: Obstacle[]) => missing.filter(({ obstacle }) => obstacles.includes(obstacle));
   const folder = `s3://${bucket}/releases/`;
-  const lines = [`${missing.map(describeMissingRelease).join('; ')}.`];
+  const sentences = [missing.map(describeMissingRelease).join('; ')];
   if (select('notPublished').length > 0)
-    lines.push(`Check the version. A build of your own belongs in ${folder}, with its SHA-256.`);
+    sentences.push(`Check the version. A build of your own belongs in ${folder}, with its SHA-256`);
   // The commands would calculate the SHA-256 of the same download, and so turn the check off.
   if (select('rejected').length > 0)
-    lines.push(`If the SHA-256 differs again, upload only an archive that you have verified to ${folder}.`);
+    sentences.push(`If the SHA-256 differs again, upload only an archive that you have verified to ${folder}`);
   const uploads = select('noChecksum', 'unreachable');
-  if (uploads.length > 0) {
-    const canWait = select('noChecksum').length === 0;
-    const risk = uploads.every(isPinned) ? '' : ', which trusts a download without a pinned SHA-256';
-    lines.push(
-      `${canWait ? 'Wait until GitHub can be reached, or upload' : 'Upload'} each archive with this command${risk}:`,
-      ...formatUploadCommands(uploads, folder),
-      'A local cluster takes the binary from ETCD_BINARIES instead.',
-    );
-  }
-  return [...lines, 'Then start the operation again'].join('\n');
+  const goal = `upload each archive${select('noChecksum').length === 0 ? ' instead of waiting for GitHub' : ''}`;
+  const risk = uploads.every(isPinned) ? '' : 'That trusts a download without a pinned SHA-256. ';
+  const remark = `${risk}Then start the operation again. A local cluster takes the binary from ETCD_BINARIES instead`;
+  const ways = formatUploadCommands(uploads, folder).map((script) => ({ ...toRun(goal, 'sh', '-c', script), remark }));
+  return { text: sentences.join('. '), ways };
+}
+
+export function explainMissingReleases(missing: readonly MissingRelease[], bucket: string): string {
+  return formatFinding(reportMissingReleases(missing, bucket));
 }
 
 const isPinned = ({ version, arch }: MissingRelease): boolean => officialSha256(version, arch) !== null;

@@ -1,4 +1,5 @@
 /** Decides what an action does in each phase of an adoption, and what the operator does next. Pure. */
+
 import {
   type AdoptionRecord,
   hasReached,
@@ -7,11 +8,15 @@ import {
   type OldRequests,
 } from '#model/record/adoption.ts';
 import { Fault } from '#model/reports/faults.ts';
+import { type Finding, joinFindings, toFinding, type Wording } from '#model/reports/findings.ts';
+import { toAmend, toStart } from '#model/reports/wayOut.ts';
 import type { AdoptionPlan, AdoptionReport, AdoptionRequest } from '../tasks.ts';
-import { describeGroupSteps, emptiesGroup, type OldSettings } from './oldGroup.ts';
+import { describeGroupSteps, emptiesGroup, type OldSettings, offerToEmpty } from './oldGroup.ts';
 
 type State = Omit<AdoptionRecord, 'cluster' | 'item' | 'token' | 'execution'>;
-type Action = Pick<AdoptionRequest, 'action' | 'isConfirmed' | 'emptyGroup'>;
+type Action = Pick<AdoptionRequest, 'action' | 'isConfirmed' | 'emptyGroup'> & Partial<Pick<AdoptionRequest, 'ignore'>>;
+
+const machine = 'AdoptCluster';
 
 /**
  * Returns whether the request begins an adoption, which needs the preflight.
@@ -30,7 +35,7 @@ export function whyActionIsRefused(
   adoption: Pick<State, 'phase'> | null,
   { action, isConfirmed }: Action,
   holdsLock: boolean,
-): string | null {
+): Wording | null {
   const phase = adoption?.phase ?? 'none';
   if (action === 'finish')
     return hasReached(adoption, 'adopted') ? null : `the old members have not left yet (phase ${phase})`;
@@ -38,9 +43,15 @@ export function whyActionIsRefused(
     return 'the adoption was confirmed, and removed members cannot return: there is no way back';
   // The operator may not know of the rollback.
   if (isConfirmed && hasReached(adoption, 'leaving'))
-    return `a rollback has been started (phase ${phase}): start without --confirm, and confirm afterwards`;
+    return {
+      text: `a rollback has been started (phase ${phase})`,
+      ways: [toAmend('continue first, and confirm afterwards', {}, { omits: ['confirm'] })],
+    };
   if (action === 'adopt' && phase === 'releasing')
-    return 'a rollback has removed the new members: complete it with --resume';
+    return {
+      text: 'a rollback has removed the new members',
+      ways: [toStart('complete it', machine, { action: 'resume' })],
+    };
   if (action === 'adopt' && hasReached(adoption, 'adopted') && !holdsLock) return 'the cluster is adopted already';
   if (action === 'adopt' || holdsLock || isUnderWay(adoption)) return null;
   return `no adoption is under way (phase ${phase}), so the action ${action} has nothing to do`;
@@ -75,16 +86,21 @@ export function planContinuation(
   const step = {
     adopt: adoption?.phase === 'leaving' ? 'Reverse the rollback, and let the instances join again.' : continues,
     resume: continues,
-    rollBack: 'Restore the old names, remove the new members one by one, and leave the old cluster as it was.',
+    rollBack: 'Restore the old DNS records, remove the new members one by one, and leave the old cluster as it was.',
     abandon: 'Release the lock. The members stay, and the agents continue to protect the new ones.',
     finish:
       group === undefined ? 'End the adoption.' : `Set the size of ${group} to 0. Its process Launch stays suspended.`,
   }[action];
   const isForward = action === 'adopt' || (action === 'resume' && hasReached(adoption, 'preparing'));
-  const last =
-    adoption !== null && isForward ? describeGroupSteps(adoption.old, emptiesGroup(adoption, request, settings)) : [];
   const completes = adoption && findCompletedRequest(adoption, request, settings);
-  return { cluster, steps: [step, ...last], warnings: [], old: null, ...(completes && { completes }) };
+  const plan = { cluster, steps: [step], warnings: [], old: null, ...(completes && { completes }) };
+  if (adoption === null || !isForward) return plan;
+  const empties = emptiesGroup(adoption, request, settings);
+  return {
+    ...plan,
+    steps: [step, ...describeGroupSteps(adoption.old, empties)],
+    ...offerToEmpty(adoption.old, empties),
+  };
 }
 
 function findCompletedRequest(adoption: State, request: Action, settings: OldSettings): AdoptionPlan['completes'] {
@@ -105,8 +121,10 @@ export function buildAdoptionReport(
 ): AdoptionReport {
   const inUse = adoption?.phase === 'serving' ? (adoption.inUse ?? []).map(describeUse) : [];
   const oldMembers = adoption?.old.members.map(({ name }) => name) ?? [];
-  const next = adoption === null ? [] : listNextSteps(cluster, adoption, request, names);
-  return { cluster, phase: adoption?.phase ?? 'none', oldMembers, inUse, next };
+  const steps = adoption === null ? [] : listNextSteps(cluster, adoption, request, names);
+  const next = steps.map((step) => toFinding(step).text);
+  const { ways = [] } = joinFindings(steps);
+  return { cluster, phase: adoption?.phase ?? 'none', oldMembers, inUse, next, ...(ways.length > 0 && { ways }) };
 }
 
 function describeUse({ member, address, requests, streams }: OldRequests): string {
@@ -114,38 +132,70 @@ function describeUse({ member, address, requests, streams }: OldRequests): strin
   return `${member} (${address}): ${requests} requests during the observation, ${streams} open watches or lease streams`;
 }
 
-function listNextSteps(cluster: string, adoption: State, { action }: Action, names: LegacyNames | undefined): string[] {
-  const { phase, old, inUse = [] } = adoption;
-  const rollBack = hasReached(adoption, 'removing') ? [] : [`To undo the adoption, run 'adopt --roll-back'.`];
-  if (action === 'abandon' && isUnderWay(adoption)) return [`To continue, run 'adopt --resume'.`, ...rollBack];
-  if (phase === 'serving')
+function listConfirmationSteps(confirm: string, adoption: State, { ignore = [] }: Action): Finding[] {
+  const { old, inUse = [], emptiesGroup } = adoption;
+  const group = old.group?.name;
+  return [
+    inUse.length > 0 && { text: 'Point the clients of the members in "inUse" to the new members.' },
+    {
+      text: 'Confirm the adoption, which removes the old members. From then on there is no way back.',
+      ways: [
+        toAmend('remove the old members', { confirm }),
+        ...(inUse.length > 0
+          ? [
+              toAmend('remove them although their clients then fail', {
+                confirm,
+                ignore: [...new Set([...ignore, 'clients'])],
+              }),
+            ]
+          : []),
+      ],
+    },
+    emptiesGroup === true && {
+      text: `That also sets the size of ${group} to 0.`,
+      ways: [toAmend(`remove them, but leave the instances of ${group} running`, { confirm, emptyGroup: false })],
+    },
+  ].filter((step) => step !== false);
+}
+
+function listNextSteps(cluster: string, adoption: State, request: Action, names: LegacyNames | undefined): Wording[] {
+  const { phase, old } = adoption;
+  const undo = toStart('undo the adoption', machine, { action: 'rollBack' });
+  const rollBack = hasReached(adoption, 'removing')
+    ? []
+    : [{ text: 'The adoption can still be undone.', ways: [undo] }];
+  if (request.action === 'abandon' && isUnderWay(adoption))
     return [
-      ...(inUse.length === 0
-        ? []
-        : ['Point the clients of the members in "inUse" to the new members, or add --ignore clients.']),
-      `To remove the old members, run 'adopt --confirm ${cluster}'. From then on there is no way back.`,
-      ...(adoption.emptiesGroup
-        ? [`That also sets the size of ${old.group?.name} to 0, unless you add --no-empty-group.`]
-        : []),
+      { text: 'The adoption has not ended.', ways: [toStart('continue', machine, { action: 'resume' })] },
       ...rollBack,
     ];
-  if (phase === 'rolledBack') return [`The old cluster is as it was. Run 'adopt' again, or delete this stack.`];
+  if (phase === 'serving') return [...listConfirmationSteps(cluster, adoption, request), ...rollBack];
+  if (phase === 'rolledBack')
+    return [
+      {
+        text: 'The old cluster is as it was. Adopt it again, or delete this stack.',
+        ways: [toStart('adopt it again', machine)],
+      },
+    ];
   const finish =
     old.group === undefined
       ? 'Stop etcd on the old hosts now, and make sure that nothing starts it again: it could form an empty cluster.'
-      : `Run 'adopt --finish', which sets the size of ${old.group.name} to 0, or stop etcd there for good. Do it now: an old instance that restarts can form an empty cluster.`;
+      : {
+          text: 'Terminate the old instances, or stop etcd there for good. Do it now: an old instance that restarts can form an empty cluster.',
+          ways: [toStart(`set the size of ${old.group.name} to 0`, machine, { action: 'finish' })],
+        };
   return [
     ...(phase === 'adopted' ? [finish] : []),
     ...(old.transport === 'tls'
       ? [
-          `The members now restart one at a time, so that they accept only each other as peers. Meanwhile 'status' reports a member that is not healthy.`,
+          `The members now restart one at a time, so that they accept only each other as peers. Meanwhile, a member is reported as not healthy.`,
           'Give each client a certificate of the new CA, and the new ca.crt. Without both, it is locked out once the setting adopt is removed.',
         ]
       : []),
     `Remove the setting adopt, and set etcdVersion to ${old.etcdVersion}.`,
     ...(names === undefined
       ? []
-      : [`Keep the setting legacyNames as long as clients use the names below ${names.domain}.`]),
+      : [`Keep the setting legacyNames as long as clients use the DNS records below ${names.domain}.`]),
     'Continue with docs/adopting.md#afterwards.',
   ];
 }

@@ -11,7 +11,7 @@ import type { OldClusterSurvey } from '../../../agent/protocol.ts';
 import type { AdoptionPlan, AdoptionRequest } from '../tasks.ts';
 import { type AdoptionFacts, findFirstSurvey, isOfAppliance, mayBeOfAppliance } from './adoptionPreflight.ts';
 import { compareWithOldCluster } from './comparison.ts';
-import { describeGroupSteps, emptiesGroup } from './oldGroup.ts';
+import { describeGroupSteps, emptiesGroup, offerToEmpty } from './oldGroup.ts';
 import { findInstanceId, listVersions } from './oldMembers.ts';
 
 /** Each of them can replace an old instance. An instance without data can form an empty cluster. */
@@ -36,12 +36,13 @@ export function buildAdoptionPlan(
   const survey = findFirstSurvey(facts);
   if (survey === undefined) throw new Error('no instance has reached the old cluster');
   const old = describeOldCluster(facts, survey);
-  const steps = [...describeSteps(facts, old), ...describeGroupSteps(old, emptiesGroup({ old }, request, facts))];
+  const empties = emptiesGroup({ old }, request, facts);
+  const steps = [...describeSteps(facts, old), ...describeGroupSteps(old, empties)];
   const sizes = survey.members.map(({ state }) => state?.databaseBytes ?? 0);
   const space = { databaseBytes: Math.max(0, ...sizes), quotaBytes: facts.quotaMiB * mebibyte };
   const { comparison, warnings: losses, toCheck } = compareWithOldCluster(facts, survey.members);
   const warnings = [...losses, ...listWarnings(facts, old, isOfAppliance(facts, survey))];
-  return { cluster: facts.cluster, steps, comparison, warnings, toCheck, old, space };
+  return { cluster: facts.cluster, steps, comparison, warnings, toCheck, old, space, ...offerToEmpty(old, empties) };
 }
 
 function describeOldCluster(facts: AdoptionFacts, survey: OldClusterSurvey): OldCluster {
@@ -75,8 +76,8 @@ function describeSteps({ members, legacyNames }: AdoptionFacts, old: OldCluster)
     needsLockKey && `Write ${oldLockKeys.join(' and ')}, so that an old leader removes no new member.`,
     `Add ${members} members with etcd ${etcdVersion}, one by one. All ${old.members.length} old members stay.`,
     'Back up a new member to the archive.',
-    movesLeader && 'Move the leadership to a new member.',
-    legacyNames && `Point the names below ${legacyNames.domain} to the new members, and wait for their TTL.`,
+    movesLeader && 'Transfer the leadership to a new member.',
+    legacyNames && `Point the DNS records below ${legacyNames.domain} to the new members, and wait for their TTL.`,
     'Show the old members that still serve clients.',
     'Wait for the confirmation. From then on there is no way back.',
     `Remove the old members, one by one${movesLeader ? '' : ', the leader last'}.`,
@@ -89,7 +90,7 @@ function listWarnings({ legacyNames }: AdoptionFacts, { etcdVersion, group }: Ol
     isStups &&
       'An old etcd that crashes during the adoption may stay down: the STUPS appliance waits as long as the cluster has members of another stack.',
     compareVersions(etcdVersion, moveLeaderFrom) < 0 &&
-      `etcd ${etcdVersion} cannot move the leadership. The removal of the old leader causes an election, and writes fail for 1 to 3 s. Until then, the archive has only the backup.`,
+      `etcd ${etcdVersion} cannot transfer the leadership. The removal of the old leader causes an election, and writes fail for 1 to 3 s. Until then, the archive has only the backup.`,
     group === undefined && 'The setting adopt names no stack or group: make sure that nothing replaces old members.',
     isStups &&
       legacyNames === undefined &&

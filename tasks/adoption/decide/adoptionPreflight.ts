@@ -3,6 +3,7 @@
 import { areSecure, clientPort, peerPort } from '#model/dns/addresses.ts';
 import type { Flags } from '#model/process/flags.ts';
 import { type AdoptSetting, isInstanceId, type LegacyNames } from '#model/record/adoption.ts';
+import type { Wording } from '#model/reports/findings.ts';
 import { oldLockKeys, parseLockedAtMs } from '#model/rules/adoptionSteps.ts';
 import type { MeasuredValues, OldClusterSurvey } from '../../../agent/protocol.ts';
 import type { MemberSecurityGroups } from '../../aws/securityGroups.ts';
@@ -79,7 +80,8 @@ function settingProblems({ adopt, oldGroups, region, admitsClients, surveys }: A
       oldGroups.length === 0 &&
       `adopt.stack is ${stack}, but ${region} has no stack of that name with an Auto Scaling group`,
     group && oldGroups.length === 0 && `adopt.group is ${group}, but ${region} has no such Auto Scaling group`,
-    oldGroups.length > 1 && `the stack ${stack} has several groups (${names}): name one in adopt.group instead`,
+    oldGroups.length > 1 &&
+      `the stack ${stack} has several Auto Scaling groups (${names}): name one in adopt.group instead`,
     !admitsClients && 'no client may connect to the new members: set clientCidrs or clientSecurityGroups',
   ].filter((problem) => typeof problem === 'string');
 }
@@ -104,7 +106,7 @@ function listSurveyProblems(survey: OldClusterSurvey): readonly string[] {
   return [...describeFailedConnections(survey), ...(survey.releaseProblem === '' ? [] : [survey.releaseProblem])];
 }
 
-function clusterProblems(facts: AdoptionFacts, survey: OldClusterSurvey): readonly string[] {
+function clusterProblems(facts: AdoptionFacts, survey: OldClusterSurvey): readonly Wording[] {
   const { adopt, oldGroups, cluster, ignore } = facts;
   const { members, lockValue } = survey;
   const isUpgrading = lockValue !== null && parseLockedAtMs(lockValue, cluster) === null;
@@ -113,7 +115,7 @@ function clusterProblems(facts: AdoptionFacts, survey: OldClusterSurvey): readon
     ...old.versionProblems(members),
     ...(isUpgrading ? [`${lockValue} holds the key ${oldLockKeys[0]}: wait for the end of that upgrade`] : []),
     ...old.userProblems(survey, areSecure(adopt.endpoints)),
-    ...(isOfAppliance(facts, survey) && !ignore.includes('memory') ? old.memoryProblems(members) : []),
+    ...(isOfAppliance(facts, survey) && !ignore.includes('memory') ? old.memoryProblems(members, ignore) : []),
     ...old.quotaProblems(members, facts.quotaMiB),
     ...(oldGroups.length === 1 ? oldGroups.flatMap((group) => old.groupProblems(members, group)) : []),
     ...inboundProblems(facts, survey),

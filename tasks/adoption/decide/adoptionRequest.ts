@@ -26,7 +26,7 @@ export const adoptionInput = machineInput({
       duration(1, 900),
       `How long clients of the old members are observed. With \`legacyNames\`, a member in use is observed up to three times. Default: ${usualSeconds}`,
     ),
-    emptyGroup: field(boolean, 'Whether the confirmed execution also empties the old group.'),
+    emptyGroup: field(boolean, 'Whether the confirmed execution also empties the old Auto Scaling group.'),
     dryRun,
   }),
   checked({ action, confirm, ignore, observeSeconds, emptyGroup, dryRun }) {

@@ -4,7 +4,9 @@ import { mebibyte } from '#model/data/volumeSpace.ts';
 import { areSecure } from '#model/dns/addresses.ts';
 import { describeUnfitFlags, type Flags, largestRequestBytes, splitFlag } from '#model/process/flags.ts';
 import { compactsHistory, largestQuotaMiB } from '#model/process/tuning.ts';
+import type { Wording } from '#model/reports/findings.ts';
 import { quoteText } from '#model/reports/usersText.ts';
+import { toAmend } from '#model/reports/wayOut.ts';
 import { judgeLayout, spreadEvenly } from '#model/rules/layout.ts';
 import { getMinorFacts } from '#model/versions/minors.ts';
 import type { SurveyedMember } from '../../../agent/protocol.ts';
@@ -98,11 +100,12 @@ export function compareWithOldCluster(facts: AdoptionFacts, members: readonly Su
 }
 
 /** Returns why clients could not write one of their values again; null if they can, or if that is unknown. */
-export function whyValueDoesNotFit(facts: AdoptionFacts, members: readonly SurveyedMember[]): string | null {
+export function whyValueDoesNotFit(facts: AdoptionFacts, members: readonly SurveyedMember[]): Wording | null {
   const { key = '', bytes = 0 } = facts.values?.largest ?? {};
   const limit = findNewLimit(requestLimit, describeSides(facts, members));
   if (bytes <= limit || facts.ignore.includes('limits')) return null;
-  return `the key ${quoteText(key)} has ${bytes} bytes with its value, and maxRequestBytes is ${limit}, so clients could no longer update it: raise that and deploy, or add --ignore limits`;
+  const text = `the key ${quoteText(key)} has ${bytes} bytes with its value, and maxRequestBytes is ${limit}, so clients could no longer update it: raise that and deploy`;
+  return { text, ways: [toAmend('adopt the cluster anyway', { ignore: [...facts.ignore, 'limits'] })] };
 }
 
 function describeSides(facts: AdoptionFacts, members: readonly SurveyedMember[]): Sides {

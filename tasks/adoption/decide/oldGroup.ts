@@ -2,8 +2,11 @@
  * Decides when the old group is emptied. Left running, its instances can form an empty cluster after a reboot. But they
  * can also run other programs than etcd. Pure.
  */
+
 import type { AdoptionRecord, AdoptSetting, LegacyNames, OldCluster } from '#model/record/adoption.ts';
-import type { AdoptionRequest } from '../tasks.ts';
+import type { Wording } from '#model/reports/findings.ts';
+import { ownProgram, toAmend, toRun } from '#model/reports/wayOut.ts';
+import type { AdoptionPlan, AdoptionRequest } from '../tasks.ts';
 
 export interface OldSettings {
   readonly adopt?: AdoptSetting | undefined;
@@ -35,8 +38,14 @@ export function describeGroupSteps({ group }: OldCluster, empties: boolean): rea
   return [
     empties
       ? `Once no old member is listed, set the size of ${group.name} to 0. This terminates its instances, with all programs on them.`
-      : `Leave the instances of ${group.name} running. To terminate them with the confirmation, add --empty-group.`,
+      : `Leave the instances of ${group.name} running.`,
   ];
+}
+
+/** Returns the field `ways` of a plan that leaves the old instances running. */
+export function offerToEmpty({ group }: OldCluster, empties: boolean): Pick<AdoptionPlan, 'ways'> {
+  if (group === undefined || empties) return {};
+  return { ways: [toAmend(`terminate the instances of ${group.name} with the confirmation`, { emptyGroup: true })] };
 }
 
 /**
@@ -45,9 +54,16 @@ export function describeGroupSteps({ group }: OldCluster, empties: boolean): rea
  */
 export function describeStillListed(
   listed: readonly { readonly id: string; readonly name: string }[] | null,
-): string[] {
-  if (listed === null) return ['no new member is healthy, so the member list is unknown: see etcd-appliance status'];
-  return listed.map(
-    ({ id, name }) => `the old member ${name} is still in the member list: run "etcdctl member remove ${id}" first`,
-  );
+): Wording[] {
+  if (listed === null)
+    return [
+      {
+        text: 'no new member is healthy, so the member list is unknown',
+        ways: [toRun('see why', ownProgram, 'status')],
+      },
+    ];
+  return listed.map(({ id, name }) => ({
+    text: `the old member ${name} is still in the member list`,
+    ways: [toRun(`remove ${name} first`, 'etcdctl', 'member', 'remove', id)],
+  }));
 }

@@ -3,6 +3,8 @@
 import { hasSpace } from '#model/data/fragmentation.ts';
 import { mebibyte } from '#model/data/volumeSpace.ts';
 import { areSecure, stripPort } from '#model/dns/addresses.ts';
+import type { Wording } from '#model/reports/findings.ts';
+import { toAmend } from '#model/reports/wayOut.ts';
 import { knowsUsersByCertificate } from '#model/rules/lockedOut.ts';
 import { getMinorFacts } from '#model/versions/minors.ts';
 import { compareVersions, parseMinor } from '#model/versions/versions.ts';
@@ -99,11 +101,13 @@ export function userProblems({ users, members }: OldClusterSurvey, isSecure: boo
 }
 
 /** No API returns the size of a data directory. The database and the v2 store are in the memory of the process, too. */
-export function memoryProblems(members: Members): readonly string[] {
+export function memoryProblems(members: Members, ignore: readonly string[] = []): readonly Wording[] {
+  const ways = [toAmend('continue if the old members have enough space', { ignore: [...ignore, 'memory'] })];
   return members.flatMap((member) => {
     const dataMiB = Math.round(Math.max(member.state?.databaseBytes ?? 0, member.state?.residentBytes ?? 0) / mebibyte);
     if (logMiB + dataMiB <= tmpfsMiB) return [];
-    return `${nameOldMember(member)} holds up to ${dataMiB} MiB, and its log needs up to ${logMiB} MiB, which may fill a tmpfs of ${tmpfsMiB} MiB: compact and defragment it, or add --ignore memory if it has enough space`;
+    const text = `${nameOldMember(member)} holds up to ${dataMiB} MiB, and its WAL needs up to ${logMiB} MiB, which may fill a tmpfs of ${tmpfsMiB} MiB: compact and defragment it`;
+    return { text, ways };
   });
 }
 

@@ -104,7 +104,7 @@ const fixIt = 'Fix the cause';
 /** For the errors whose general meaning says too little. */
 const exactly: Readonly<Partial<Record<FaultName | 'States.Timeout', WhatHappened>>> = {
   'States.Timeout': { what: 'a step has not ended in time', remedy: fixIt },
-  InstanceLost: { what: 'the cluster lacks its full strength', remedy: awaitSuccessor },
+  InstanceLost: { what: 'the cluster lacks full redundancy', remedy: awaitSuccessor },
   MemberNotHealthy: { what: 'not all members are healthy', remedy: 'Repair the member that the details name' },
   MemberNotUpgraded: { what: 'the member did not become healthy after its restart', remedy: fixIt },
   UnsafeToStop: { what: 'the member was not stopped, because that was not safe', remedy: fixIt },

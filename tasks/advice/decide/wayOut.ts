@@ -6,6 +6,7 @@ import type { DormantRecord } from '#model/record/dormant.ts';
 import type { LockRecord, RegionChangeRecord, TransportRecord, UpgradeRecord } from '#model/record/record.ts';
 import type { RecoveringRecord } from '#model/record/recoveryRecord.ts';
 import type { WayOut } from '#model/reports/wayOut.ts';
+import { ownProgram } from '#model/reports/wayOut.ts';
 import type { SeenCluster } from '../../cluster/decide/clusterPicture.ts';
 import type { MemberReport } from '../../cluster/decide/memberReports.ts';
 
@@ -67,9 +68,13 @@ export type HaltingMachine =
   | 'RotateCertificateAuthority'
   | 'RotateInstances';
 
-/** Its command is `status`. */
-export function buildWait(goal: string): WayOut {
-  return { kind: 'wait', machine: null, input: {}, goal };
+/** @param command that has to run before the wait. Default: `status` */
+export function buildWait(goal: string, command?: readonly string[]): WayOut {
+  return { kind: 'wait', machine: null, input: {}, goal, ...(command && { command }) };
+}
+
+export function buildRegionCheck(region: string): WayOut {
+  return buildWait(`see whether the members in ${region} serve`, [ownProgram, 'status', '--region', region]);
 }
 
 export const isUnlock = ({ kind, machine }: WayOut): boolean => machine === null && kind === 'abandon';

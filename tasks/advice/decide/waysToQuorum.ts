@@ -3,9 +3,18 @@
 import { blocksJoining } from '#model/record/adoption.ts';
 import { findUncheckedData, isDormant } from '#model/record/dormant.ts';
 import type { WayOut } from '#model/reports/wayOut.ts';
+import { ownProgram } from '#model/reports/wayOut.ts';
 import { isRunning, mayAdviseRecovery } from '#model/rules/assessment.ts';
-import { assessCluster, isStopped, isSwitchedOff, type SeenCluster } from '../../cluster/decide/clusterPicture.ts';
-import { buildWait } from './wayOut.ts';
+import { regionOfZone } from '#model/rules/regions.ts';
+import {
+  assessCluster,
+  isStopped,
+  isSwitchedOff,
+  type SeenCluster,
+  type SeenInstance,
+} from '../../cluster/decide/clusterPicture.ts';
+import { buildCapacityCommand } from '../../cluster/decide/groupInstances.ts';
+import { buildRegionCheck, buildWait } from './wayOut.ts';
 
 const recovery: WayOut = {
   kind: 'recover',
@@ -29,13 +38,27 @@ export function listWaysToRecovery(seen: SeenCluster): readonly WayOut[] {
   if (!mayAdviseRecovery(verdict) || isWithoutOwnQuorum(seen)) return [];
   if (verdict === 'required') return [{ ...recovery, goal: 'plan a recovery of the quorum' }];
   const lastResort = { ...recovery, goal: 'plan a recovery of the quorum, unless the missing members can start again' };
-  const stopped = seen.group.instances
-    .filter((one) => isStopped(one) && voters.some(({ id }) => id === one.instanceId))
-    .map(({ instanceId }) => instanceId)
-    .sort();
-  if (stopped.length === 0 || !couldBeQuorum((voter) => isRunning(voter) || stopped.includes(voter.id)))
-    return [lastResort];
-  return [buildWait(`keep every write, start ${stopped.join(', ')} and check again`), lastResort];
+  const stopped = seen.group.instances.filter(
+    (one) => isStopped(one) && voters.some(({ id }) => id === one.instanceId),
+  );
+  const canStart = couldBeQuorum((voter) => isRunning(voter) || stopped.some((one) => one.instanceId === voter.id));
+  return [...(canStart ? listStarts(stopped) : []), lastResort];
+}
+
+/** Returns a way for each region. */
+function listStarts(stopped: readonly SeenInstance[]): readonly WayOut[] {
+  return [...Map.groupBy(stopped, ({ zone }) => regionOfZone(zone))].map(([region, instances]) => {
+    const ids = instances.map(({ instanceId }) => instanceId).sort();
+    const command = [
+      'aws',
+      'ec2',
+      'start-instances',
+      '--instance-ids',
+      ...ids,
+      ...(region ? ['--region', region] : []),
+    ];
+    return buildWait(`keep every write by starting ${ids.join(', ')}`, command);
+  });
 }
 
 /** Returns the recovery if the stored data may lack writes, and no instance is left that could have them; else none. */
@@ -45,7 +68,7 @@ export function listWaysFromUncheckedData({ dormant = null, group, silent }: See
     ({ instanceId, state, isTerminated }) => unchecked?.includes(instanceId) && !isTerminated && state !== 'terminated',
   );
   if (unchecked === undefined || isLeft || silent.length > 0) return [];
-  return [{ ...recovery, goal: 'plan a recovery from the stored data and the archive' }];
+  return [{ ...recovery, goal: 'plan a recovery from the final backup and the archive' }];
 }
 
 /**
@@ -59,16 +82,22 @@ export function listWaysFromSwitchOff(seen: SeenCluster, afterwards: readonly Wa
   const later = afterwards.map((way) => ({ ...way, goal: `${way.goal}, once the cluster runs again` }));
   if (!isSwitchedOff(seen))
     return isStored
-      ? [buildWait('wait until the cluster has started from its stored data, and check again'), ...later]
+      ? [buildWait('wait until the cluster has started from its final backup, and check again'), ...later]
       : [];
-  const switchOn = {
-    ...buildWait('switch the cluster on, raise the desired capacity of its Auto Scaling group and check again'),
-    remark: 'The command for that is in docs/runbook.md#cluster-dormant',
-  };
   // While an agent answers, the members can still store their data.
   const isDataSafe = isStored || seen.group.instances.some(({ agent }) => agent !== null);
   const toRecovery = isDataSafe ? [] : listWaysToRecovery(seen);
-  return [switchOn, ...(toRecovery.length > 0 ? toRecovery : later)];
+  return [...listScaleUps(seen), ...(toRecovery.length > 0 ? toRecovery : later)];
+}
+
+/** Returns a way for each region. Only the group of a single region has all members as its min size. */
+function listScaleUps({ group: { name = 'GROUP' }, regions, intended }: SeenCluster): readonly WayOut[] {
+  const known = (typeof regions === 'object' ? regions : intended?.slice(0, 1))?.filter(({ members }) => members > 0);
+  return (known?.length ? known : [{ region: 'REGION', members: 'MEMBERS' }]).map(({ region, members }) => {
+    const command = buildCapacityCommand(name, region, members);
+    if (regions !== undefined) return buildWait(`scale up the cluster in ${region}`, command);
+    return buildWait('scale up the cluster', [...command, '--min-size', String(members)]);
+  });
 }
 
 /** Returns the way for a cluster that is not seen to serve, and that a recovery must not touch. */
@@ -79,9 +108,16 @@ export function buildWaitForQuorum(seen: SeenCluster): WayOut {
       ...buildWait('wait for the voters to elect a leader, and check again'),
       remark: 'Enough of them run. If that takes more than a minute, repair their connections on port 2380',
     };
-  const remark =
-    seen.regions === undefined
-      ? 'Meanwhile, etcdctl endpoint health shows whether clients are served'
-      : 'Meanwhile, status with --region and each other region shows whether the members there serve';
-  return { ...buildWait('wait until the state of the voters is known, and check again'), remark };
+  return buildWait('wait until the state of the voters is known, and check again');
+}
+
+/** Returns the commands that show whether clients are served, while the agents do not show it. */
+export function listServiceChecks(seen: SeenCluster): readonly WayOut[] {
+  const { regions } = seen;
+  if (assessCluster(seen).judgeRecovery() === 'needless') return [];
+  if (regions === undefined)
+    return [buildWait('see meanwhile whether clients are served', [ownProgram, 'etcdctl', 'endpoint', 'health'])];
+  return regions === 'unknown'
+    ? [buildRegionCheck('REGION')]
+    : regions.slice(1).map(({ region }) => buildRegionCheck(region));
 }

@@ -1,5 +1,6 @@
 /** Judges a cluster without the regions that do not answer: what it tolerates, and whether they can be given up. Pure. */
 
+import type { Finding } from '#model/reports/findings.ts';
 import type { WayOut } from '#model/reports/wayOut.ts';
 import {
   assess,
@@ -10,9 +11,10 @@ import {
   type Selection,
 } from '#model/rules/assessment.ts';
 import { assessCluster, drawPicture, type SeenCluster } from '../../cluster/decide/clusterPicture.ts';
+import { buildCapacityCommand } from '../../cluster/decide/groupInstances.ts';
 import { listCounts, mostMembers, sumMembers } from '../../cluster/decide/memberCounts.ts';
 import type { Layout } from '../../regions/tasks.ts';
-import { buildWait, type Remainder, type Silence } from './wayOut.ts';
+import { buildRegionCheck, buildWait, type Remainder, type Silence } from './wayOut.ts';
 
 /** Returns the size of a cluster with this many voters, one of which an operation may have added. */
 const roundToClusterSize = (voters: number): number => Math.max(3, voters % 2 === 0 ? voters - 1 : voters);
@@ -119,20 +121,31 @@ export function buildWaitForRegions(regions: readonly string[]): WayOut {
 
 /** Returns the only way while these groups cannot be read, and none of them can be given up. Every operation needs them. */
 export function buildWaitForGroups(silent: SeenCluster['silent']): WayOut {
-  if (silent.some(({ isRefused }) => isRefused)) return buildWait('check again once each group can be read');
+  if (silent.some(({ isRefused }) => isRefused))
+    return buildWait('check again once each Auto Scaling group can be read');
   return buildWaitForRegions(silent.map(({ region }) => region));
 }
 
 /** Returns the ways for regions that do not answer. Waiting is the first one, since the others have no rollback. */
 export function listWaysOfSilence(seen: SeenCluster, silence: Silence): readonly WayOut[] {
-  return [buildWaitForRegions(silence.regions), ...listWaysWithoutWaiting(seen, silence)];
+  return [
+    buildWaitForRegions(silence.regions),
+    ...listWaysWithoutWaiting(seen, silence),
+    ...listRegionChecks(seen, silence.regions),
+  ];
+}
+
+/** Returns a way to look at these regions if the cluster may serve there, and is not seen to serve here. */
+export function listRegionChecks(seen: SeenCluster, regions: readonly string[]): readonly WayOut[] {
+  const { serves, couldBeQuorum } = assessCluster(seen);
+  return serves !== 'yes' && couldBeQuorum(selectIn(regions)) ? regions.map(buildRegionCheck) : [];
 }
 
 /** One execution gives up one region, and needs all others. */
-function listWaysWithoutWaiting(seen: SeenCluster, silence: Silence): readonly WayOut[] {
+export function listWaysWithoutWaiting(seen: SeenCluster, silence: Silence): readonly WayOut[] {
   const [region, ...others] = silence.regions;
   if (region === undefined || others.length > 0 || seen.silent.length > 1) return [];
-  if (assessCluster(seen).serves === 'yes') return mayGiveUp(seen, region) ? [planGivingUp(region, silence)] : [];
+  if (assessCluster(seen).serves === 'yes') return mayGiveUp(seen, region) ? [planGivingUp(seen, region, silence)] : [];
   const outlook = judgeOutlook(seen, [region]);
   if (outlook.kind === 'noQuorum') return listRecoveryWithout(seen, silence);
   if (outlook.kind === 'repairable' || outlook.hasSurvivor) return [];
@@ -147,10 +160,15 @@ function mayGiveUp(seen: SeenCluster, region: string): boolean {
   return whyRegionIsNeeded({ ...seen, group: { ...group, instances } }, region) === null;
 }
 
-function planGivingUp(region: string, remainder: Remainder): WayOut {
-  const { remark, ...way } = buildGivingUp(region, remainder);
+function planGivingUp({ group: { name = 'GROUP' } }: SeenCluster, region: string, remainder: Remainder): WayOut {
+  const { crowdedRegion } = remainder;
   // Until then, the planner refuses.
-  if (remark !== undefined) return { ...buildWait(`prepare to give up ${region}, and check again`), remark };
+  if (crowdedRegion !== undefined) {
+    const goal = `prepare to give up ${region} by lowering the desired capacity in ${crowdedRegion} to ${mostRemaining}`;
+    const remark = 'Wait until the surplus member has left, and check again';
+    return { ...buildWait(goal, buildCapacityCommand(name, crowdedRegion, mostRemaining)), remark };
+  }
+  const way = buildGivingUp(region, remainder);
   return {
     ...way,
     input: { ...way.input, dryRun: true },
@@ -197,7 +215,7 @@ export function describeSilence(seen: SeenCluster, regions: readonly string[]): 
 }
 
 function describeOutlook(seen: SeenCluster, regions: readonly string[]): string {
-  if (assessCluster(seen).couldBeQuorum(selectIn(regions))) return `, but ${describePossibleQuorum(regions)}`;
+  if (assessCluster(seen).couldBeQuorum(selectIn(regions))) return `, but ${describePossibleQuorum(regions).text}`;
   const outlook = judgeOutlook(seen, regions);
   if (outlook.kind === 'noQuorum') return '';
   if (outlook.kind === 'repairable')
@@ -205,6 +223,7 @@ function describeOutlook(seen: SeenCluster, regions: readonly string[]): string 
   return ', but the voters whose agents do not answer could be one, and may still take writes';
 }
 
-export function describePossibleQuorum(regions: readonly string[]): string {
-  return `the voters in ${regions.join(' and ')} could be a quorum, and may still take writes, so a recovery could leave two clusters. Run status with --region ${regions[0]} to see whether they serve. Wait for the region, or deploy a clone if it never returns (docs/disaster-recovery.md#recover-a-lost-region)`;
+export function describePossibleQuorum(regions: readonly string[]): Finding {
+  const text = `the voters in ${regions.join(' and ')} could be a quorum, and may still take writes, so a recovery could leave two clusters. Wait for the region, or deploy a clone if it never returns (docs/disaster-recovery.md#recover-a-lost-region)`;
+  return { text, ways: regions.map(buildRegionCheck) };
 }

@@ -1,4 +1,5 @@
 /** Determines the status of a command whose callback was lost. Pure. */
+import type { FaultData } from '#model/reports/faults.ts';
 import { phaseText } from '#model/reports/phase.ts';
 import type { Description, HealthyMember, LedgerEntry } from '../../../agent/protocol.ts';
 import type { CommandState } from '../tasks.ts';
@@ -18,8 +19,12 @@ export function deriveCommandState(reply: LedgerEntry, member: string, attempt: 
   switch (outcome.status) {
     case 'succeeded':
       return { ...none, status: 'succeeded', result: outcome.result as HealthyMember, cause: '' };
-    case 'failed':
-      return { ...none, status: 'failed', fault: outcome.fault, cause: outcome.cause };
+    case 'failed': {
+      const { fault, cause, facts } = outcome;
+      // As the callback would have sent it.
+      const data: FaultData = { errorMessage: cause, ...facts };
+      return { ...none, status: 'failed', fault, cause: facts ? JSON.stringify(data) : cause };
+    }
     case 'running':
       return {
         ...none,

@@ -108,7 +108,7 @@ export function decideAuthorityMove(
   const wanted = known.filter(({ keyArn }) => keyArn === key.arn);
   const others = known.filter(({ keyArn }) => keyArn !== key.arn);
   if (step === 'trust') return decideTrustStep(key, wanted, others);
-  if (wanted.length === 0) return refused(`the authority of generation ${generation} is not trusted yet`);
+  if (wanted.length === 0) return refused(`the CA of generation ${generation} is not trusted yet`);
   const signs = known[0]?.keyArn === key.arn;
   if (step === 'sign') {
     if (signs) return { verdict: 'done' };
@@ -117,7 +117,7 @@ export function decideAuthorityMove(
     return { verdict: 'write', certificates: [...wanted, ...others] };
   }
   if (others.length === 0) return { verdict: 'done' };
-  if (!signs) return refused(`the authority of generation ${generation} does not sign yet`);
+  if (!signs) return refused(`the CA of generation ${generation} does not sign yet`);
   const withOldCertificate = waits ? listCutOffClients(clients, key) : [];
   return withOldCertificate.length > 0
     ? { verdict: 'waiting', clients: withOldCertificate }
@@ -132,9 +132,7 @@ function decideTrustStep(
   if (wanted.length > 0) return { verdict: 'done' };
   const generations = [...new Set(others.map(({ generation }) => generation))];
   if (generations.length === 1) return { verdict: 'make', key };
-  return refused(
-    `the authorities of generation ${generations.join(', ') || 'none'} are trusted, but exactly one must be`,
-  );
+  return refused(`the CAs of generation ${generations.join(', ') || 'none'} are trusted, but exactly one must be`);
 }
 
 function refused(why: string): MoveDecision {

@@ -18,6 +18,7 @@ export interface MemberSurvey {
 }
 
 export interface ClusterFacts {
+  readonly cluster: string;
   readonly bootstrap: BootstrapRecord | null;
   readonly lock: LockRecord | null;
   /** Whether the holder is an ended execution of the same state machine. */

@@ -1,13 +1,14 @@
 /** Judges the cluster between two steps of an operation. Pure. */
+import type { Wording } from '#model/reports/findings.ts';
 import type { GroupState } from '../../aws/group.ts';
 import type { HealthyMember } from '../../sharedTasks.ts';
-import { stayingIds } from './groupInstances.ts';
+import { describeWithoutInstance, stayingIds } from './groupInstances.ts';
 import { findLeader, healthProblems, listVoters, type MemberReport } from './memberReports.ts';
 
 export interface ClusterHealth {
   readonly members: readonly HealthyMember[];
-  /** One sentence for each. Empty if the cluster is healthy. */
-  readonly problems: readonly string[];
+  /** Empty if the cluster is healthy. */
+  readonly problems: readonly Wording[];
 }
 
 /**
@@ -35,9 +36,6 @@ export function judgeClusterHealth(
       version: description?.etcd.version ?? '',
       leads: instanceId === leader,
     })),
-    problems: [
-      ...lost.map((name) => `the member ${name} has no instance in the Auto Scaling group`),
-      ...healthProblems(ofVoters),
-    ],
+    problems: [...lost.map(describeWithoutInstance), ...healthProblems(ofVoters)],
   };
 }

@@ -55,9 +55,11 @@ export interface SilentPlace {
 /** `status` and the halts read the same facts, so that they give the same advice. */
 export interface SeenCluster {
   /** Of the regions that answer, with the instances that are terminating or detached. */
-  readonly group: { readonly desired: number; readonly instances: readonly SeenInstance[] };
+  readonly group: { readonly name?: string; readonly desired: number; readonly instances: readonly SeenInstance[] };
   /** Those that were not given up, the home first. Absent for one region. `unknown`: only one of several is seen. */
   readonly regions?: readonly { readonly region: string; readonly members: number }[] | 'unknown';
+  /** The regions in the settings, with the home region first. Absent: unknown. */
+  readonly intended?: readonly { readonly region: string; readonly members: number }[] | undefined;
   readonly silent: readonly SilentPlace[];
   /** The regions whose EC2 could not be read, so that detached instances are missing. Absent: none. */
   readonly withoutEc2?: readonly string[];

@@ -1,14 +1,18 @@
 /** Problems that prevent operations on running members. Pure. */
 
+import type { UpgradeRecord } from '#model/record/record.ts';
+import type { RotationRecord } from '#model/record/rotationRecord.ts';
+import type { Finding, Wording } from '#model/reports/findings.ts';
+import { ownProgram, toRun, toStart } from '#model/reports/wayOut.ts';
 import { lockProblems } from '../../lock/decide/lockRules.ts';
 import { describeLinksOfQuorum } from './brokenLinks.ts';
 import { type ClusterFacts, type MemberSurvey, toReports } from './clusterFacts.ts';
 import {
-  areSwitchedOff,
   capacityProblems,
+  describeWithoutInstance,
   instanceProblems,
   listStayingInAllGroups,
-  switchedOffText,
+  switchOffProblems,
 } from './groupInstances.ts';
 import {
   dataProblems,
@@ -21,9 +25,9 @@ import {
 
 export interface Problems {
   /** Problems that do not disappear by themselves. */
-  readonly lasting: readonly string[];
+  readonly lasting: readonly Wording[];
   /** Problems that may be transient, such as an election. */
-  readonly passing: readonly string[];
+  readonly passing: readonly Wording[];
 }
 
 /** Allowed difference between the clocks of an instance and of the task in milliseconds. */
@@ -43,19 +47,11 @@ export function operationProblems(facts: ClusterFacts, changed: string): Problem
   const halted = upgrade !== null && upgrade.endedAt === undefined ? upgrade : null;
   return {
     lasting: [
-      ...(bootstrap?.createdAt === undefined
-        ? ['the cluster is not marked as created: run ClusterBootstrap first']
-        : []),
-      ...(areSwitchedOff(facts.groups) ? [`${switchedOffText} (docs/runbook.md#cluster-dormant)`] : []),
+      ...(bootstrap?.createdAt === undefined ? [describeUncreated(facts.cluster)] : []),
+      ...switchOffProblems(facts.groups),
       ...lockProblems(facts),
-      ...(halted !== null
-        ? [`the upgrade that started at ${halted.beganAt} has not ended: end it first, as status advises`]
-        : []),
-      ...(rotation !== null && rotation.restoredAt === undefined
-        ? [
-            `the rotation that started at ${rotation.beganAt} has not restored the Auto Scaling group: start RotateInstances again first`,
-          ]
-        : []),
+      ...(halted !== null ? [describeUnendedUpgrade(halted)] : []),
+      ...(rotation !== null && rotation.restoredAt === undefined ? [describeUnrestored(rotation)] : []),
       ...dataProblems(reports, facts.holderEnded),
       ...surveys.flatMap(clockProblems),
     ],
@@ -63,11 +59,27 @@ export function operationProblems(facts: ClusterFacts, changed: string): Problem
   };
 }
 
+export function describeUncreated(cluster: string): Finding {
+  const ways = [toStart('complete its creation first', 'ClusterBootstrap', { cluster })];
+  return { text: 'the cluster is not marked as created', ways };
+}
+
+function describeUnendedUpgrade({ beganAt }: UpgradeRecord): Finding {
+  const ways = [toRun('see how to end that upgrade first', ownProgram, 'status')];
+  return { text: `the upgrade that started at ${beganAt} has not ended`, ways };
+}
+
+/** The same reason resumes a rotation. */
+export function describeUnrestored({ beganAt, reason, newImage }: RotationRecord): Finding {
+  const ways = [toStart('complete that rotation first', 'RotateInstances', { reason, ...(newImage && { newImage }) })];
+  return { text: `the rotation that started at ${beganAt} has not restored the Auto Scaling group`, ways };
+}
+
 /**
  * Returns the problems that may be transient.
  * @param changed as operationProblems
  */
-export function passingProblems(facts: ClusterFacts, changed: string): readonly string[] {
+export function passingProblems(facts: ClusterFacts, changed: string): readonly Wording[] {
   const { surveys } = facts;
   const reports = toReports(surveys);
   return [
@@ -91,7 +103,7 @@ export function linkProblems(surveys: readonly MemberSurvey[]): readonly string[
  * Returns members without an instance in the group, and instances that are not members: a member was lost in the
  * meantime.
  */
-export function unmatchedMembers(surveys: readonly MemberSurvey[]): readonly string[] {
+export function unmatchedMembers(surveys: readonly MemberSurvey[]): readonly Wording[] {
   const listed = listedNames(toReports(surveys));
   // Without any answer, the member list is unknown.
   if (listed.length === 0) return [];
@@ -99,14 +111,12 @@ export function unmatchedMembers(surveys: readonly MemberSurvey[]): readonly str
   const foreign = foreignNames(toReports(surveys));
   return [
     ...foreignProblems(toReports(surveys)),
-    ...listed
-      .filter((name) => !names.includes(name) && !foreign.includes(name))
-      .map((name) => `the member ${name} has no instance in the Auto Scaling group`),
-    ...names.filter((name) => !listed.includes(name)).map((name) => `${name} is not a member`),
+    ...listed.filter((name) => !names.includes(name) && !foreign.includes(name)).map(describeWithoutInstance),
+    ...names.filter((name) => !listed.includes(name)).map((member) => ({ text: `${member} is not a member`, member })),
   ];
 }
 
-function groupProblems({ groups, surveys }: ClusterFacts, changed: string): string[] {
+function groupProblems({ groups, surveys }: ClusterFacts, changed: string): Wording[] {
   const listed = new Set(
     surveys.flatMap(({ survey }) => survey?.description.member?.members.map(({ name }) => name) ?? []),
   );
@@ -126,22 +136,24 @@ function authProblems(surveys: readonly MemberSurvey[]): readonly string[] {
 }
 
 /** Returns a problem if the clock of the member is wrong. */
-export function clockProblems({ instanceId, survey, askedAtMs, answeredAtMs }: MemberSurvey): string[] {
+export function clockProblems({ instanceId, survey, askedAtMs, answeredAtMs }: MemberSurvey): Wording[] {
   if (survey === null) return [];
   // The agent has read its clock at some time during the query, which can take longer than the tolerance.
   const apartMs = Math.max(askedAtMs - survey.clockMs, survey.clockMs - answeredAtMs);
   if (apartMs <= clockToleranceMs) return [];
-  return [
-    `the clock of ${instanceId} is ${Math.round(apartMs / 1000)} s off: check its time synchronization (chronyd)`,
-  ];
+  const text = `the clock of ${instanceId} is ${Math.round(apartMs / 1000)} s off: check its time synchronization (chronyd)`;
+  return [{ text, member: instanceId }];
 }
 
-function reachProblems(surveys: readonly MemberSurvey[]): string[] {
+function reachProblems(surveys: readonly MemberSurvey[]): Wording[] {
   const known = surveys.flatMap(({ instanceId, survey }) =>
     survey?.raftIndex == null ? [] : [{ instanceId, raftIndex: survey.raftIndex }],
   );
   const newest = Math.max(0, ...known.map(({ raftIndex }) => raftIndex));
   return known
     .filter(({ raftIndex }) => newest - raftIndex > raftReach)
-    .map(({ instanceId, raftIndex }) => `${instanceId} is ${newest - raftIndex} raft entries behind`);
+    .map(({ instanceId: member, raftIndex }) => ({
+      text: `${member} is ${newest - raftIndex} raft entries behind`,
+      member,
+    }));
 }

@@ -2,6 +2,7 @@
 
 import type { LockRecord, UpgradeRecord } from '#model/record/record.ts';
 import type { FaultName } from '#model/reports/faults.ts';
+import type { Finding, Wording } from '#model/reports/findings.ts';
 import { mostReplans } from '#model/rules/deadlines.ts';
 import { compareVersions } from '#model/versions/versions.ts';
 import type { GroupState } from '../../aws/group.ts';
@@ -120,12 +121,13 @@ export function chooseCheckSeconds(
 }
 
 /** Returns on which member the new release of a hop crashes; null if on none. A way back repairs such a member. */
-export function whyReleaseHasFailed(reports: readonly MemberReport[], hop: UpgradeRecord['current']): string | null {
+export function whyReleaseHasFailed(reports: readonly MemberReport[], hop: UpgradeRecord['current']): Finding | null {
   if (hop === undefined || hop.back || compareVersions(hop.to, hop.from) <= 0) return null;
   const failed = reports.find(
     ({ description }) => description?.phase === 'crashLooping' && description.etcd.version === hop.to,
   );
-  return failed === undefined ? null : `etcd ${hop.to} exits repeatedly on ${failed.instanceId}`;
+  const member = failed?.instanceId;
+  return member === undefined ? null : { text: `etcd ${hop.to} exits repeatedly on ${member}`, member };
 }
 
 /**
@@ -138,7 +140,7 @@ export function strengthProblems(
   groups: readonly GroupState[],
   reports: readonly MemberReport[],
   repairsOne: boolean,
-): readonly string[] {
+): readonly Wording[] {
   const [sick, ...others] = reports.filter((report) => healthProblems([report]).length > 0);
   const phase = sick?.description?.phase;
   const isRepairable = repairsOne && others.length === 0 && (phase === 'running' || phase === 'crashLooping');

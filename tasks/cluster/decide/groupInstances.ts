@@ -1,5 +1,7 @@
 /** State of an Auto Scaling group. Pure. */
 
+import type { Finding } from '#model/reports/findings.ts';
+import { toRun } from '#model/reports/wayOut.ts';
 import { isKept } from '#model/rules/deadHosts.ts';
 import type { GroupInstance, GroupState } from '../../aws/group.ts';
 
@@ -48,7 +50,25 @@ export function areSwitchedOff(groups: readonly Pick<GroupState, 'desiredCapacit
 }
 
 export const switchedOffText =
-  'the cluster is switched off: raise the desired capacity of its Auto Scaling group from 0, and then resume the operation or start it again';
+  'the cluster is scaled to zero: raise the desired capacity of its Auto Scaling group, and then resume the operation or start it again';
+
+/** Returns the command that sets the desired capacity of a group. */
+export function buildCapacityCommand(name: string, region: string, capacity: number | string): readonly string[] {
+  const group = ['--region', region, '--auto-scaling-group-name', name];
+  return ['aws', 'autoscaling', 'update-auto-scaling-group', ...group, '--desired-capacity', String(capacity)];
+}
+
+export function switchOffProblems(groups: readonly GroupState[]): readonly Finding[] {
+  if (!areSwitchedOff(groups)) return [];
+  const ways = groups.map(({ name, region }) =>
+    toRun(`scale up the cluster in ${region}`, ...buildCapacityCommand(name, region, 'MEMBERS')),
+  );
+  return [{ text: `${switchedOffText} (docs/runbook.md#cluster-dormant)`, ways }];
+}
+
+export function describeWithoutInstance(member: string): Finding {
+  return { text: `the member ${member} has no instance in the Auto Scaling group`, member };
+}
 
 /** Returns the groups that do not have their desired number of instances. */
 export function capacityProblems(groups: readonly GroupState[]): readonly string[] {
@@ -62,8 +82,11 @@ export function capacityProblems(groups: readonly GroupState[]): readonly string
 }
 
 /** Returns the instances that are not healthy and in service for their group. */
-export function instanceProblems(instances: readonly GroupInstance[]): readonly string[] {
+export function instanceProblems(instances: readonly GroupInstance[]): readonly Finding[] {
   return instances
     .filter(({ lifecycleState, health }) => lifecycleState !== 'InService' || health.toLowerCase() !== 'healthy')
-    .map((one) => `${one.instanceId} is ${one.lifecycleState}, ${one.health} in the Auto Scaling group`);
+    .map(({ instanceId: member, lifecycleState, health }) => ({
+      text: `${member} is ${lifecycleState}, ${health} in the Auto Scaling group`,
+      member,
+    }));
 }

@@ -1,4 +1,5 @@
 /** Reports of the members' agents, and the problems in them. Pure. */
+import type { Wording } from '#model/reports/findings.ts';
 import { phaseText } from '#model/reports/phase.ts';
 import { findLockOut } from '#model/rules/lockedOut.ts';
 import type { Description } from '../../../agent/protocol.ts';
@@ -54,14 +55,18 @@ export function foreignProblems(reports: readonly MemberReport[]): readonly stri
   );
 }
 
-/** Returns why the members are not healthy members of one cluster: one sentence for each problem. */
-export function healthProblems(reports: readonly MemberReport[]): readonly string[] {
-  const unhealthy = reports.flatMap(({ instanceId, description, problem }) => {
-    if (description === null) return [`the agent of ${instanceId} does not answer: ${problem}`];
-    if (description.phase !== 'running')
-      return [`${instanceId} is ${phaseText[description.phase]}: ${description.reason}`];
-    return description.health.verdict === 'healthy' ? [] : description.health.reasons;
-  });
+function listUnhealthyReasons({ instanceId, description, problem }: MemberReport): readonly string[] {
+  if (description === null) return [`the agent of ${instanceId} does not answer: ${problem}`];
+  if (description.phase !== 'running')
+    return [`${instanceId} is ${phaseText[description.phase]}: ${description.reason}`];
+  return description.health.verdict === 'healthy' ? [] : description.health.reasons;
+}
+
+/** Returns why the members are not healthy members of one cluster. */
+export function healthProblems(reports: readonly MemberReport[]): readonly Wording[] {
+  const unhealthy = reports.flatMap((report) =>
+    listUnhealthyReasons(report).map((text) => ({ text, member: report.instanceId })),
+  );
   const clusters = new Map(
     reports.flatMap(({ instanceId, description }) =>
       description?.member?.clusterId ? [[description.member.clusterId, instanceId] as const] : [],
@@ -70,7 +75,7 @@ export function healthProblems(reports: readonly MemberReport[]): readonly strin
   const lockOut = findLockOut(reports.flatMap(({ description }) => description ?? []));
   // Every member reports an active etcd alarm as its own reason.
   const problems = [
-    ...new Set(unhealthy),
+    ...[...Map.groupBy(unhealthy, ({ text }) => text)].flatMap<Wording>(([text, all]) => (all.length > 1 ? text : all)),
     ...(lockOut ? [`${lockOut.text} (docs/runbook.md#${lockOut.heading})`] : []),
   ];
   if (clusters.size <= 1) return problems;
@@ -83,15 +88,15 @@ export function healthProblems(reports: readonly MemberReport[]): readonly strin
  * the last correct data. A resumed operation ignores the difference: the member is replaced once the lock is free.
  * @param resumed whether the operation resumes an earlier one
  */
-export function dataProblems(reports: readonly MemberReport[], resumed: boolean): readonly string[] {
+export function dataProblems(reports: readonly MemberReport[], resumed: boolean): readonly Wording[] {
   if (resumed) return [];
   const differing = new Set(
     reports.flatMap(({ description }) => [...(description?.data?.odd ?? []), ...(description?.data?.split ?? [])]),
   );
-  return [...differing].map(
-    (name) =>
-      `the data of ${name} differs from that of other members: wait until the member is replaced (docs/runbook.md#members-hold-different-data)`,
-  );
+  return [...differing].map((member) => ({
+    text: `the data of ${member} differs from that of other members: wait until the member is replaced (docs/runbook.md#members-hold-different-data)`,
+    member,
+  }));
 }
 
 /**

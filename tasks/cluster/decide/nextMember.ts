@@ -1,4 +1,5 @@
 /** Chooses the next member of an operation that changes all members, one by one. Pure. */
+import type { Wording } from '#model/reports/findings.ts';
 import type { Survey } from '../../../agent/protocol.ts';
 import type { NextMember } from '../../sharedTasks.ts';
 import { type MemberSurvey, sortForRestart, toReports } from './clusterFacts.ts';
@@ -19,8 +20,8 @@ export interface MemberChange {
 
 export type MemberChoice =
   | { readonly verdict: 'chosen'; readonly next: NextMember }
-  /** No member may be changed. One sentence for each problem. */
-  | { readonly verdict: 'halted'; readonly problems: readonly string[] };
+  /** No member may be changed. */
+  | { readonly verdict: 'halted'; readonly problems: readonly Wording[] };
 
 /**
  * Chooses followers first and the leader last. A single unhealthy member goes first: its step repairs it, or restores
@@ -53,7 +54,7 @@ export function chooseMember(
   return {
     verdict: 'halted',
     problems: [
-      `${previous} is still not in the expected state after its ${change}`,
+      { text: `${member} is still not in the expected state after its ${change}`, member },
       ...(problems.length > 0 ? problems : [`${sets} differ from the requested ones`]),
     ],
   };

@@ -28,6 +28,6 @@ export function warnOfExposedRegions(regions: readonly ReplacementsInRegion[], f
     .flatMap(({ region }) => judgeLayout([...voters, { region }]).criticalRegions.filter(({ name }) => name === region))
     .map(
       ({ name, voters: count }) =>
-        `for about ${seconds} s of each replacement in ${name}, that region has ${count} of ${voters.length + 1} voters, until the old member has left. If the region is lost or cut off in that time, writes stop`,
+        `for about ${seconds} s of each replacement in ${name}, that region has ${count} of ${voters.length + 1} voters, until the old member has left. If the region is lost or partitioned in that time, writes stop`,
     );
 }

@@ -41,8 +41,8 @@ export function deploymentRefusal(
   const allowed = allowedGenerations(inUse);
   return (
     `etcd-appliance.certificateAuthorityGeneration is ${asked}, which would remove the key of generation ` +
-    `${missing.map(({ generation }) => generation).join(', ')}. The cluster's members trust that authority. Allowed now: ` +
-    `${allowed.join(' or ') || 'none'}. To replace the authority, use RotateCertificateAuthority: docs/security.md, "Replacing the authority"`
+    `${missing.map(({ generation }) => generation).join(', ')}. The cluster's members trust that CA. Allowed now: ` +
+    `${allowed.join(' or ') || 'none'}. To replace the CA, rotate it: docs/security.md, "Replacing the authority"`
   );
 }
 

@@ -43,7 +43,7 @@ export function placementRefusal(before: Placement, after: Placement, instances:
     ...changed('natGateways', before.hasNat, after.hasNat, (has) => (has ? '1 or more' : '0 (public subnets)')),
   ];
   if (offline.length > 0)
-    return `this deployment would change ${offline.join(' and ')} for a running cluster: set the previous values, which override a preset; or switch the cluster off, deploy, and switch it on (${page})`;
+    return `this deployment would change ${offline.join(' and ')} for a running cluster: set the previous values, which override a preset; or scale the cluster to zero, deploy, and scale it up (${page})`;
   return droppedSubnets(after, instances);
 }
 
@@ -56,5 +56,5 @@ function droppedSubnets({ vpcId, subnetIds }: Placement, instances: readonly Pla
   const outside = instances.filter((one) => one.vpcId === vpcId && subnetIds?.includes(one.subnetId) === false);
   if (outside.length === 0) return null;
   const subnets = [...new Set(outside.map(({ subnetId }) => subnetId))].join(', ');
-  return `the settings no longer contain ${subnets}, the subnets of ${outside.map(({ instanceId }) => instanceId).join(', ')}: keep ${subnets} in subnetIds beside the new subnets, and deploy; remove ${subnets} from the Auto Scaling group in the console, and start RotateInstances; then remove ${subnets} from subnetIds, and deploy again`;
+  return `the settings no longer contain ${subnets}, the subnets of ${outside.map(({ instanceId }) => instanceId).join(', ')}: keep ${subnets} in subnetIds beside the new subnets, and deploy; remove ${subnets} from the Auto Scaling group in the console, and replace those instances by a rotation; then remove ${subnets} from subnetIds, and deploy again`;
 }

@@ -1,4 +1,7 @@
 /** Checks whether a deployment may remove a region from the settings, or move it. Pure. */
+
+import { formatFinding } from '#model/reports/findings.ts';
+import { toStart } from '#model/reports/wayOut.ts';
 import { type ListedRegion, listStacksOfRegion } from '../../cluster/decide/regionStacks.ts';
 
 /** A region's Auto Scaling group. */
@@ -40,11 +43,16 @@ export function regionsRefusal(
   if (used === undefined) return null;
   const { region, instances, desiredCapacity } = used;
   const stacks = listStacksOfRegion(cluster, before, region).map(({ name }) => name);
-  return (
-    `the settings (etcd-appliance.regions) contain only ${regions.join(' and ')}, but the cluster still has ${instances} instances and a desired ` +
-    `capacity of ${desiredCapacity} in ${region}: start MultiregionMigration with {"leaveRegion": "${region}", "homeMembers": ...}, ` +
-    `delete the stacks ${stacks.join(' and ')}, then deploy (docs/runbook.md#region-needed)`
-  );
+  const leave = toStart('leave that region', 'MultiregionMigration', { leaveRegion: region }, { homeMembers: 'N' });
+  return formatFinding({
+    text: `the settings (etcd-appliance.regions) contain only ${regions.join(' and ')}, but the cluster still has ${instances} instances and a desired capacity of ${desiredCapacity} in ${region}`,
+    ways: [
+      {
+        ...leave,
+        remark: `Then delete the stacks ${stacks.join(' and ')}, and deploy (docs/runbook.md#region-needed)`,
+      },
+    ],
+  });
 }
 
 /**

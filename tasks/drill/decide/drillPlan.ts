@@ -36,7 +36,7 @@ export function drillPlan(facts: DrillFacts, { failure, seconds }: CheckedDrill,
     member,
     witness,
     members,
-    steps: [`measure writes, names and the archive from ${witness}`, ...failureSteps(failure, member, seconds)],
+    steps: [`measure writes, DNS records and the archive from ${witness}`, ...failureSteps(failure, member, seconds)],
     limits: {
       writeGap: (guaranteed.electionTimeouts * (timing ?? defaultTiming).electionTimeoutMs) / 1_000,
       names: guaranteed.namesSeconds,

@@ -2,6 +2,8 @@
 
 import type { BackupRecord } from '#model/data/backups.ts';
 import type { RaftTiming } from '#model/process/timing.ts';
+import type { Wording } from '#model/reports/findings.ts';
+import { toStart } from '#model/reports/wayOut.ts';
 import { type Failure, leastDrillMembers } from '#model/rules/drill.ts';
 import type { GroupState } from '../../aws/group.ts';
 import { type ClusterFacts, toReports } from '../../cluster/decide/clusterFacts.ts';
@@ -36,7 +38,7 @@ const replacingProcesses = ['HealthCheck', 'ReplaceUnhealthy', 'Terminate', 'Lau
 export function drillProblems(facts: DrillFacts, failure: Failure): Problems {
   const members = facts.groups.reduce((sum, { desiredCapacity }) => sum + desiredCapacity, 0);
   if (members < leastDrillMembers) {
-    const tooFew = `it needs at least ${leastDrillMembers} members, and the cluster has ${members}: the failure would end the quorum`;
+    const tooFew = `it needs at least ${leastDrillMembers} members, and the cluster has ${members}: it would lose its quorum`;
     return { lasting: [tooFew], passing: [] };
   }
   const reports = toReports(facts.surveys);
@@ -59,26 +61,29 @@ export function drillProblems(facts: DrillFacts, failure: Failure): Problems {
 function suspendedProblems({ name, region, suspendedProcesses }: GroupState): readonly string[] {
   const suspended = replacingProcesses.filter((one) => suspendedProcesses.includes(one));
   if (suspended.length === 0) return [];
-  return [`the group ${name} in ${region} could not replace an instance: resume its processes ${suspended.join(', ')}`];
-}
-
-/** A failed launch can be weeks old, so it only prevents the failure that needs a new instance. */
-function launchProblems({ region, missingImage, lastFailure }: LaunchFacts, failure: Failure): readonly string[] {
-  if (missingImage !== null)
-    return [
-      `the group in ${region} cannot launch an instance, because its image ${missingImage} is gone: deploy again`,
-    ];
-  if (lastFailure === null || failure !== 'terminate') return [];
   return [
-    `the last activity of the group in ${region} has failed (${lastFailure}): prove that it can launch with "rotate instances"`,
+    `the Auto Scaling group ${name} in ${region} could not replace an instance: resume its processes ${suspended.join(', ')}`,
   ];
 }
 
-function backupProblems({ backup, nowMs }: DrillFacts): readonly string[] {
-  const advice = 'make one with the command "backup"';
-  if (backup?.last === undefined) return [`the cluster has no backup: ${advice}`];
+/** A failed launch can be weeks old, so it only prevents the failure that needs a new instance. */
+function launchProblems({ region, missingImage, lastFailure }: LaunchFacts, failure: Failure): readonly Wording[] {
+  if (missingImage !== null)
+    return [
+      `the Auto Scaling group in ${region} cannot launch an instance, because its image ${missingImage} is gone: deploy again`,
+    ];
+  if (lastFailure === null || failure !== 'terminate') return [];
+  const ways = [toStart('prove that it can launch instances', 'RotateInstances', { reason: 'test of a launch' })];
+  return [{ text: `the last activity of the Auto Scaling group in ${region} has failed (${lastFailure})`, ways }];
+}
+
+function backupProblems({ backup, nowMs }: DrillFacts): readonly Wording[] {
+  const ways = [toStart('make a backup', 'TestRestore', { backup: true })];
+  if (backup?.last === undefined) return [{ text: 'the cluster has no backup', ways }];
   const isRecent = nowMs - Date.parse(backup.last.at) <= oldestBackupHours * 3_600_000;
-  return isRecent ? [] : [`the last backup, of ${backup.last.at}, is older than ${oldestBackupHours} hours: ${advice}`];
+  return isRecent
+    ? []
+    : [{ text: `the last backup, of ${backup.last.at}, is older than ${oldestBackupHours} hours`, ways }];
 }
 
 /** The archive and the names must work before the failure. */

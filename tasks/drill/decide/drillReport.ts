@@ -6,9 +6,9 @@ import { alarmsToExpect } from './alarms.ts';
 
 export const measurementTitles: Readonly<Record<MeasurementName, string>> = {
   writeGap: 'longest gap in writes',
-  names: 'names left the member',
+  names: 'DNS records updated',
   archiveLag: 'largest lag of the archive',
-  fullStrength: 'full strength again',
+  fullStrength: 'full redundancy again',
 };
 
 export interface RepairFacts extends Caused {

@@ -4,6 +4,8 @@
  */
 
 import type { LockRecord } from '#model/record/record.ts';
+import type { Wording } from '#model/reports/findings.ts';
+import { ownProgram, toRun } from '#model/reports/wayOut.ts';
 import type { TaskName } from '../../operations.ts';
 import { getMachineName, isOwnStep } from './executionNames.ts';
 
@@ -35,21 +37,18 @@ export function hasResumed(lock: LockRecord | null, execution: string, redrives:
 }
 
 /** Returns the message for a redrive that does not resume. */
-export function describeRefusedRedrive(lock: LockRecord | null, execution: string): string {
-  const machine = getMachineName(execution);
+export function describeRefusedRedrive(lock: LockRecord | null, execution: string): Wording {
   const refused = `the redrive of ${execution} has changed nothing`;
-  if (lock?.holder === execution)
-    return `${refused}, because its plan may be stale: start a new execution of ${machine} to continue`;
   if (lock?.holder === undefined)
-    return `${refused}, because it holds no operation lock: start a new execution of ${machine} if the work is still needed`;
-  return `${refused}, because ${lock.holder} holds the operation lock: complete that operation, then start a new execution of ${machine} if the work is still needed`;
+    return `${refused}, because it holds no operation lock: start a new execution if the work is still needed`;
+  const text =
+    lock.holder === execution
+      ? `${refused}, because its plan may be stale: start a new execution to continue`
+      : `${refused}, because ${lock.holder} holds the operation lock: complete that operation, then start a new execution if the work is still needed`;
+  return { text, ways: [toRun('see the ways out', ownProgram, 'status')] };
 }
 
 /** Returns the message for the redrive of an execution that another one has started. */
-export function describeNestedRedrive(
-  execution: string,
-  parent: string,
-  advice = 'continue that operation instead',
-): string {
-  return `the redrive of ${execution} has changed nothing, because it is a step of ${parent}: ${advice}`;
+export function describeNestedRedrive(execution: string, parent: string): string {
+  return `the redrive of ${execution} has changed nothing, because it is a step of ${parent}`;
 }

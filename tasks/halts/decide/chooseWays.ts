@@ -15,7 +15,8 @@ import {
   buildWaitForGroups,
   buildWaitForRegions,
   isRecoveryRefused,
-  listWaysOfSilence,
+  listRegionChecks,
+  listWaysWithoutWaiting,
 } from '../../advice/decide/waysWithoutRegion.ts';
 import { assessCluster, isSwitchedOff, type SeenCluster, toSeenCluster } from '../../cluster/decide/clusterPicture.ts';
 import { listWaysOfRecovery, planRecoveryAgain } from '../../recovery/decide/waysOfRecovery.ts';
@@ -42,7 +43,10 @@ const waysByMachine: Readonly<Record<string, ListWays>> = {
 export function listWaysOut(facts: HaltFacts): readonly WayOut[] {
   const { lock, adoption, silence } = facts;
   const seen = { ...(facts.seen ?? toSeenCluster(facts.reports)), lock, adoption };
-  const ways = silence === undefined ? listWaysOfHolder(facts, seen) : listWaysWithoutRegion(facts, seen, silence);
+  const ways =
+    silence === undefined
+      ? listWaysOfHolder(facts, seen)
+      : [...listWaysWithoutRegion(facts, seen, silence), ...listRegionChecks(seen, silence.regions)];
   return withUnlockForReturn(ways, facts);
 }
 
@@ -92,7 +96,7 @@ function listWaysWithoutRegion(facts: HaltFacts, seen: SeenCluster, silence: Sil
     });
     return [wait, ...ways];
   }
-  const [, way] = listWaysOfSilence(seen, silence);
+  const [way] = listWaysWithoutWaiting(seen, silence);
   // A recovery takes the lock over.
   if (way?.kind === 'recover') return [wait, way];
   const goal = way === undefined ? 'release the lock' : `release the lock, so that you can give up ${giveUpRegion}`;

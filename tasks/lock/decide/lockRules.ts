@@ -2,6 +2,8 @@
 
 import type { LockRecord } from '#model/record/record.ts';
 import { Fault } from '#model/reports/faults.ts';
+import type { Wording } from '#model/reports/findings.ts';
+import { ownProgram, toRun } from '#model/reports/wayOut.ts';
 import { describeRefusedRedrive } from '../../executions/decide/redriveRules.ts';
 import type { TakeLockInput } from '../../sharedTasks.ts';
 
@@ -74,7 +76,7 @@ function comparePlans(first: PlanCounts, second: PlanCounts): number {
   return (first.redrives ?? 0) - (second.redrives ?? 0) || (first.replans ?? 0) - (second.replans ?? 0);
 }
 
-function whyLockIsRefused(current: LockRecord | null, request: LockRequest): string | null {
+function whyLockIsRefused(current: LockRecord | null, request: LockRequest): Wording | null {
   const { cluster, execution, nowMs, holderEnded, redrives = 0, replans = 0 } = request;
   if (current?.holder === execution) return null;
   if (replans > 0) return `${execution} has lost the operation lock of cluster ${cluster}`;
@@ -82,10 +84,14 @@ function whyLockIsRefused(current: LockRecord | null, request: LockRequest): str
   if (current?.holder === undefined || holderEnded) return null;
   const { takenAt, leaseUntilMs = 0 } = current;
   const lease = leaseUntilMs < nowMs ? 'its lease has expired, so it may have crashed' : 'its lease is valid';
-  return `${nameHolder(current)} has held the operation lock of cluster ${cluster} since ${takenAt}; ${lease}. ${nextStep}`;
+  return {
+    text: `${nameHolder(current)} has held the operation lock of cluster ${cluster} since ${takenAt}; ${lease}. ${nextStep}`,
+    ways: [seeHolder],
+  };
 }
 
-const nextStep = 'Wait until it has ended. If it has halted, run status, which lists the ways out';
+const nextStep = 'Wait until it has ended';
+const seeHolder = toRun('see whether that operation has halted, and its ways out', ownProgram, 'status');
 
 /** Returns `execution NAME` for an ARN. The console lists executions by that name. */
 export function nameExecution(holder: string): string {
@@ -104,9 +110,11 @@ export function nameHolder({ holder = '', purpose = 'an operation' }: Pick<LockR
 export function lockProblems(
   { lock, holderEnded }: { readonly lock: LockRecord | null; readonly holderEnded: boolean },
   advice: string = nextStep,
-): readonly string[] {
+): readonly Wording[] {
   if (lock?.holder === undefined || holderEnded) return [];
-  return [`${nameHolder(lock)} has held the operation lock since ${lock.takenAt}. ${advice}`];
+  return [
+    { text: `${nameHolder(lock)} has held the operation lock since ${lock.takenAt}. ${advice}`, ways: [seeHolder] },
+  ];
 }
 
 /** Returns how an operator frees a recovery from the running holder of the lock; null if that is no other operation. */

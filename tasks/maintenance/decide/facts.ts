@@ -1,5 +1,8 @@
 /** What Maintenance knows about a cluster. Pure. */
+
 import type { MaintenanceRecord } from '#model/record/maintenanceRecord.ts';
+import type { Wording } from '#model/reports/findings.ts';
+import { toStart } from '#model/reports/wayOut.ts';
 import { whyKnownBad } from '#model/versions/hops.ts';
 import type { PlatformsInUse } from '#model/versions/platforms.ts';
 import { compareVersions, findHighestVersion, parseMinor } from '#model/versions/versions.ts';
@@ -54,12 +57,11 @@ export function newestPatch({ versions, releases, nowMs }: MaintenanceFacts, age
 }
 
 /** Returns a warning if a patch release has a successor that is too young to be installed. */
-export function warnOfWaitingPatch(to: string, releases: MaintenanceFacts['releases']): readonly string[] {
+export function warnOfWaitingPatch(to: string, releases: MaintenanceFacts['releases']): readonly Wording[] {
   const isLater = (release: string) => parseMinor(release) === parseMinor(to) && compareVersions(release, to) > 0;
   const newest = findHighestVersion(Object.keys(releases).filter(isLater));
   if (newest === null) return [];
   const day = new Date(Date.parse(releases[newest] ?? '') + patchWaitMs).toISOString().slice(0, 10);
-  return [
-    `the newer etcd ${newest} may fix defects of ${to}, but waits until ${day}. To install it now, start RollingUpgrade with {"to": "${newest}"}`,
-  ];
+  const ways = [toStart('install it now', 'RollingUpgrade', { to: newest })];
+  return [{ text: `the newer etcd ${newest} may fix defects of ${to}, but waits until ${day}`, ways }];
 }

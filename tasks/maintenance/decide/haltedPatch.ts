@@ -1,6 +1,7 @@
 /** Decides whether Maintenance may abandon a patch that has halted. Pure. */
 
 import type { FaultName } from '#model/reports/faults.ts';
+import { joinFindings } from '#model/reports/findings.ts';
 import { whyReleaseHasFailed } from '../../cluster/decide/fullStrength.ts';
 import { healthProblems, type MemberReport } from '../../cluster/decide/memberReports.ts';
 import { getRelease, type Releases, selectMembers } from '../../upgrade/decide/rollback.ts';
@@ -31,7 +32,7 @@ function hasCrashedAgainSince(time: string, { description }: MemberReport): bool
 
 export function judgeHaltedPatch({ patch, beganAt, reports, alarmProblems, error }: HaltedPatch): PatchVerdict {
   const crash = whyReleaseHasFailed(reports, patch);
-  if (crash !== null) return { verdict: 'crashes', why: crash };
+  if (crash !== null) return { verdict: 'crashes', why: crash.text };
   // Also if no member has the patch now: every further attempt would take a member down again.
   if (failedStarts.includes(error)) return { verdict: 'crashes', why: `etcd ${patch.to} failed to start on a member` };
   // A member whose agent does not answer may have the patch.
@@ -41,7 +42,7 @@ export function judgeHaltedPatch({ patch, beganAt, reports, alarmProblems, error
   if (unsteady !== undefined)
     return { verdict: 'crashes', why: `etcd ${patch.to} has crashed on ${unsteady.instanceId}` };
   const problems = [...healthProblems(patched), ...alarmProblems];
-  if (problems.length > 0) return { verdict: 'unproven', why: problems.join('; ') };
+  if (problems.length > 0) return { verdict: 'unproven', why: joinFindings(problems).text };
   // An alarm can have fired and ended meanwhile.
   if (error === ('AlarmNotReadable' satisfies FaultName))
     return { verdict: 'unproven', why: 'the alarms could not be read during a bake time' };

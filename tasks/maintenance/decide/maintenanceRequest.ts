@@ -11,7 +11,7 @@ export const maintenanceInput = machineInput({
   example: { dryRun: true },
   fields: (nowMs) => ({
     dryRun: field(boolean, 'Only checks what is pending, for the status, the event and the alarm.', false),
-    until: field(timeLimit(nowMs), `No member is begun after this time. Default: in ${usualHours} hours`),
+    until: field(timeLimit(nowMs), `After this time, it changes no further member. Default: in ${usualHours} hours`),
     scheduled: field(boolean, 'Works only while `maintenanceWindow` is open. Otherwise it is a dry run.', false),
   }),
   checked(given) {

@@ -1,4 +1,5 @@
 /** Chooses what Maintenance does next. Pure. */
+import type { Wording } from '#model/reports/findings.ts';
 import type { GroupState } from '../../aws/group.ts';
 import { type DrainFacts, warnOfExposedRegions } from '../../cluster/decide/regionExposure.ts';
 import type { Job, NextStep, Run } from '../tasks.ts';
@@ -57,7 +58,7 @@ export interface StepFacts {
   /** Names of the jobs that this execution has started, once for each attempt. */
   readonly tried: readonly string[];
   /** Why no member may be changed now. */
-  readonly problems: readonly string[];
+  readonly problems: readonly Wording[];
   /** Whether a job may be missing, because a member did not answer. */
   readonly isUnsure: boolean;
   /** Whether an operator has paused the cluster, or one of its instances. That stops only the window. */

@@ -2,6 +2,8 @@
 
 import type { MaintenanceRuns, Stop } from '#model/record/maintenanceRecord.ts';
 import type { LockRecord, UpgradeRecord } from '#model/record/record.ts';
+import type { Finding } from '#model/reports/findings.ts';
+import { toStart } from '#model/reports/wayOut.ts';
 import { compareVersions, parseMinor } from '#model/versions/versions.ts';
 import { nameAlarms } from '../../cluster/decide/alarmStates.ts';
 import { isOwnStep } from '../../executions/decide/executionNames.ts';
@@ -46,5 +48,13 @@ export function listHarmfulPatchStops(lock: LockRecord | null, patch = ''): read
   return crashHalt ? [{ at: crashHalt.at, what: `a crash (${crashHalt.what}) halted the patch` }] : [];
 }
 
+export function describeStop({ at, what }: Stop): Finding {
+  return {
+    text: `${what} at ${at}. No window changes the cluster until an operator resumes the maintenance`,
+    ways: [toStart('resume the maintenance', 'Maintenance')],
+  };
+}
+
+/** For the audit trail. */
 export const stopText = ({ at, what }: Stop): string =>
   `${what} at ${at}. No window changes the cluster until an operator runs 'maintain'`;

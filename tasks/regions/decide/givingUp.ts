@@ -1,11 +1,14 @@
 /** The decisions of a region change that gives up a region. Pure. */
 
 import type { RegionChangeRecord } from '#model/record/record.ts';
+import type { Wording } from '#model/reports/findings.ts';
+import { toRun, toStart } from '#model/reports/wayOut.ts';
 import { whyRegionIsNeeded } from '../../advice/decide/waysWithoutRegion.ts';
 import type { GroupState } from '../../aws/group.ts';
 import { type ClusterFacts, toReports } from '../../cluster/decide/clusterFacts.ts';
 import { toSeenCluster } from '../../cluster/decide/clusterPicture.ts';
 import type { Problems } from '../../cluster/decide/clusterProblems.ts';
+import { buildCapacityCommand } from '../../cluster/decide/groupInstances.ts';
 import { foreignProblems, healthProblems, type MemberReport } from '../../cluster/decide/memberReports.ts';
 import { lockProblems } from '../../lock/decide/lockRules.ts';
 import { findUnrestoredRotation } from '../../rotation/decide/rotationRecord.ts';
@@ -26,10 +29,15 @@ export function whyGivingUpForbids(
   { action }: CheckedRegionChange,
   halted: RegionChangeRecord | null,
   givenUp: readonly string[],
-): string | null {
+): Wording | null {
   if (halted === null || !(halted.givesUp || givenUp.includes(halted.second))) return null;
   const isForbidden = action === 'rollBack' || (action === 'resume' && !halted.givesUp);
-  return isForbidden ? `${halted.second} was given up, which has no rollback: only "addRegion" admits it again` : null;
+  if (!isForbidden) return null;
+  const asks = { homeMembers: 'N', secondMembers: 'N' };
+  const ways = [
+    toStart('admit it again after this change has ended', 'MultiregionMigration', { addRegion: halted.second }, asks),
+  ];
+  return { text: `${halted.second} was given up, which has no rollback`, ways };
 }
 
 /** Without the region that is given up. */
@@ -45,7 +53,7 @@ export function findGivingUpProblems(facts: GivingUpFacts, region: string): Prob
   const reports = toReports(facts.surveys);
   const needed = whyRegionIsNeeded(toSeenCluster([...reports, ...facts.leaving]), region);
   return {
-    lasting: [...lockProblems(facts, 'First abandon that operation, as status advises'), ...foreignProblems(reports)],
+    lasting: [...lockProblems(facts, 'First abandon that operation'), ...foreignProblems(reports)],
     passing: [...(needed === null ? [] : [needed, ...healthProblems(reports)]), ...listOwedProcesses(facts)],
   };
 }
@@ -60,7 +68,10 @@ function listOwedProcesses({ rotation, groups }: ClusterFacts): readonly string[
 }
 
 /** Its former instances would all join at once, before the round trips are measured. */
-export function whyNotReadmit({ region, name, desiredCapacity, instances }: GroupState): string | null {
+export function whyNotReadmit({ region, name, desiredCapacity, instances }: GroupState): Wording | null {
   if (desiredCapacity === 0 && instances.length === 0) return null;
-  return `${region} was given up, and its Auto Scaling group is not empty. Run this command, and wait until its instances are terminated: aws autoscaling set-desired-capacity --region ${region} --auto-scaling-group-name ${name} --desired-capacity 0`;
+  return {
+    text: `${region} was given up, and its Auto Scaling group is not empty. Empty it, and wait until its instances are terminated`,
+    ways: [toRun('empty it', ...buildCapacityCommand(name, region, 0))],
+  };
 }

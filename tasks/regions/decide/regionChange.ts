@@ -2,6 +2,8 @@
 
 import { defaultTiming } from '#model/process/timing.ts';
 import type { RegionChangeRecord } from '#model/record/record.ts';
+import type { Wording } from '#model/reports/findings.ts';
+import { toStart } from '#model/reports/wayOut.ts';
 import type { GroupState } from '../../aws/group.ts';
 import { toReports } from '../../cluster/decide/clusterFacts.ts';
 import { stayingIds } from '../../cluster/decide/groupInstances.ts';
@@ -30,7 +32,7 @@ export type RegionInstances = Pick<GroupState, 'region' | 'instances'>;
 
 export type PlannedRegionChange =
   | { readonly verdict: 'planned'; readonly plan: RegionChangePlan }
-  | { readonly verdict: 'refused'; readonly reasons: readonly string[] };
+  | { readonly verdict: 'refused'; readonly reasons: readonly Wording[] };
 
 /** Plans a change. To abandon one, see planAbandonment. */
 export function planRegionChange(facts: RegionChangeFacts, request: CheckedRegionChange): PlannedRegionChange {
@@ -51,9 +53,10 @@ export function planRegionChange(facts: RegionChangeFacts, request: CheckedRegio
     return refused(`the cluster would have ${describePlaces(layout)}, and ${refusal.field} ${refusal.message}`);
   // A recovery can have given up the remaining region, with which the halted change has counted.
   if (isHalted && layout.length < regions.length && whyLayoutIsRefused(listCounts(layout)) !== null)
-    return refused(
-      `another region was given up, so the halted change would end with ${describePlaces(layout)}, and writes would depend on ${wanted.second}: start MultiregionMigration with {"action": "abandon"}`,
-    );
+    return refused({
+      text: `another region was given up, so the halted change would end with ${describePlaces(layout)}, and writes would depend on ${wanted.second}`,
+      ways: [toStart('abandon that change', 'MultiregionMigration', { action: 'abandon' })],
+    });
   const enables = wanted.to.second > 0;
   const knownRoundTripMs = enables ? findKnownRoundTripMs(facts, request) : null;
   const from = countMembers(home, other, isHalted || givenUpMembers ? listedNames(toReports(facts.surveys)) : []);
@@ -147,7 +150,7 @@ function chooseTarget(request: CheckedRegionChange, record: RegionChangeRecord |
   return { second, to: action === 'rollBack' ? from : to, maxRoundTripMs: record.maxRoundTripMs };
 }
 
-function refused(...reasons: string[]): PlannedRegionChange {
+function refused(...reasons: Wording[]): PlannedRegionChange {
   return { verdict: 'refused', reasons };
 }
 
@@ -159,7 +162,7 @@ export function describeUnknownRegion(region: string, regions: readonly string[]
 
 /** The record has room for one change, and its instances that have not joined would join without a measurement. */
 function describeOtherChange({ second }: RegionChangeRecord): string {
-  return `the change of ${second} has halted, and must end before another region changes: start MultiregionMigration with {"action": "resume"}, {"action": "rollBack"} or {"action": "abandon"}`;
+  return `the change of ${second} has halted, and must end before another region changes: resume it, roll it back or abandon it`;
 }
 
 const abandoned = 'The members stay where they are, and the lock is released.';

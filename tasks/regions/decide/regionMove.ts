@@ -4,6 +4,7 @@
  */
 
 import type { OperationStep, RegionChangeRecord } from '#model/record/record.ts';
+import type { Wording } from '#model/reports/findings.ts';
 import type { GroupState } from '../../aws/group.ts';
 import { stayingIds, stayingInstances } from '../../cluster/decide/groupInstances.ts';
 import {
@@ -28,9 +29,9 @@ export interface MoveFacts {
 
 export type MoveChoice =
   /** `problems` of the leaving member may be transient, and another member would then be removed. */
-  | { readonly verdict: 'chosen'; readonly move: NextMove; readonly problems: readonly string[] }
+  | { readonly verdict: 'chosen'; readonly move: NextMove; readonly problems: readonly Wording[] }
   /** No member may be added or removed. */
-  | { readonly verdict: 'halted'; readonly problems: readonly string[] };
+  | { readonly verdict: 'halted'; readonly problems: readonly Wording[] };
 
 export function chooseMove(facts: MoveFacts): MoveChoice {
   const listed = listedNames(facts.reports);

@@ -131,7 +131,7 @@ function describeSteps(
     `suspend ${interfering.join(', ')} of the Auto Scaling group ${place}`,
     ...order.map((id) =>
       id === sick
-        ? `${id} (not healthy): terminate it first, wait until its member has left and its successor is healthy`
+        ? `${id} (not healthy): terminate it first, wait until its member has left and its replacement instance is healthy`
         : `${id}${id === leader ? ' (currently the leader)' : ''}: raise the desired capacity from ${wanted} to ${wanted + 1}, wait until the new member is healthy, terminate ${id}, wait until its member has left`,
     ),
     ...(record.mayBalanceIn?.includes(group.region) ? [balancingStep] : []),

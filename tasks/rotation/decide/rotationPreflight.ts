@@ -2,9 +2,10 @@
 
 import type { LockRecord } from '#model/record/record.ts';
 import type { RotationRecord } from '#model/record/rotationRecord.ts';
+import type { Wording } from '#model/reports/findings.ts';
 import { getMinorFacts } from '#model/versions/minors.ts';
 import type { GroupState } from '../../aws/group.ts';
-import type { Problems } from '../../cluster/decide/clusterProblems.ts';
+import { describeUncreated, type Problems } from '../../cluster/decide/clusterProblems.ts';
 import { clampCapacity, instanceProblems, stayingInstances } from '../../cluster/decide/groupInstances.ts';
 import { dataProblems, healthProblems, listProblems, type MemberReport } from '../../cluster/decide/memberReports.ts';
 import { lockProblems } from '../../lock/decide/lockRules.ts';
@@ -13,6 +14,7 @@ import { findSurplusInstance, listSettledInstances } from './rotationRecord.ts';
 import { findSickInstance, type NamedInstances, withoutInstance } from './sickInstance.ts';
 
 export interface PreflightFacts {
+  readonly cluster: string;
   /** Whether the bootstrap record marks the cluster as created. */
   readonly created: boolean;
   readonly lock: LockRecord | null;
@@ -28,7 +30,7 @@ export interface PreflightFacts {
 export function preflightProblems(facts: PreflightFacts, request: NamedInstances = { instances: 'all' }): Problems {
   const { created, holderEnded, reports } = facts;
   const lasting = [
-    ...(created ? [] : ['the cluster is not marked as created: run ClusterBootstrap first']),
+    ...(created ? [] : [describeUncreated(facts.cluster)]),
     ...lockProblems(facts),
     ...facts.groups.flatMap((group) => groupProblems(group, findRotationOfGroup(group, facts))),
     ...singleMemberProblems(reports),
@@ -42,7 +44,7 @@ function findRotationOfGroup(group: GroupState, { groups, rotation }: PreflightF
   return findRotatedGroup(rotation, groups) === group ? rotation : null;
 }
 
-function groupProblems(group: GroupState, rotation: RotationRecord | null): string[] {
+function groupProblems(group: GroupState, rotation: RotationRecord | null): Wording[] {
   const { name, maxSize, minSize, desiredCapacity } = group;
   const owed = rotation !== null && rotation.restoredAt === undefined ? rotation : null;
   const wanted = owed === null ? desiredCapacity : clampCapacity(group, owed.desiredCapacity);
@@ -79,7 +81,7 @@ function singleMemberProblems(reports: readonly MemberReport[]): string[] {
   return [`${only.instanceId} is the only member, and etcd ${version} cannot add another without risking its quorum`];
 }
 
-function memberProblems({ groups, rotation, reports }: PreflightFacts, sick: string | null): readonly string[] {
+function memberProblems({ groups, rotation, reports }: PreflightFacts, sick: string | null): readonly Wording[] {
   const owed = rotation !== null && rotation.restoredAt === undefined;
   const surplus = findSurplusInstance(rotation, findRotatedGroup(rotation, groups));
   // The member of a terminating instance is listed until it has left. A resumed rotation waits for that.

@@ -27,7 +27,7 @@ export const rotationInput = machineInput({
       ),
       'The instances to replace. Default: all',
     ),
-    until: field(timeLimit(nowMs), 'Begins no instance after this time, and succeeds. Default: no limit'),
+    until: field(timeLimit(nowMs), 'After this time, it replaces no further instance, and succeeds. Default: no limit'),
     newImage: field(
       boolean,
       'Tries the [newest image](maintenance.md#images) first. Needs `maintenanceWindow`. Default: false',

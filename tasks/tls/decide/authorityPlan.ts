@@ -3,6 +3,8 @@
  * it. Pure.
  */
 
+import type { Wording } from '#model/reports/findings.ts';
+import { toStart } from '#model/reports/wayOut.ts';
 import type { AuthorityState, GenerationClients, WaitedClients } from '../../certificates/tasks.ts';
 import type { ClusterFacts, MemberSurvey } from '../../cluster/decide/clusterFacts.ts';
 import type { Problems } from '../../cluster/decide/clusterProblems.ts';
@@ -12,8 +14,7 @@ import { migrationProblems } from './tlsMigration.ts';
 
 export type AuthorityPlanned =
   | { readonly verdict: 'planned'; readonly plan: AuthorityRotationPlan }
-  /** One sentence. */
-  | { readonly verdict: 'refused'; readonly why: string };
+  | { readonly verdict: 'refused'; readonly why: Wording };
 
 type Request = Pick<CheckedAuthorityRotation, 'action' | 'sign' | 'drop'>;
 
@@ -36,9 +37,10 @@ export function planAuthorityRotation(
   const back = request.action === 'rollBack';
   const wanted = back ? newest - 1 : newest;
   if (back && !trusted.includes(wanted))
-    return refused(
-      `a rollback to generation ${wanted} is not possible, because members no longer trust it: deploy with certificateAuthorityGeneration = ${newest + 1}, then start RotateCertificateAuthority again`,
-    );
+    return refused({
+      text: `a rollback to generation ${wanted} is not possible, because members no longer trust it: deploy with certificateAuthorityGeneration = ${newest + 1}`,
+      ways: [toStart('rotate to that generation afterwards', 'RotateCertificateAuthority')],
+    });
   const alone = trusted.length === 1 && trusted[0] === wanted;
   if (alone && !resumes && surveys.every((one) => isSettled(one, state)))
     return refused(
@@ -65,7 +67,7 @@ export function planAuthorityRotation(
 export function planAbandonedAuthority(state: AuthorityState, cluster: string): AuthorityRotationPlan {
   const trusted = [...new Set(state.authorities.map(({ generation }) => generation))];
   const { withoutNewAuthority, withOldCertificate } = noClients(0);
-  const steps = ['Authorities and members stay as they are, and the lock is released.'];
+  const steps = ['The CAs and the members stay as they are, and the lock is released.'];
   return {
     cluster,
     wanted: trusted[0] ?? 0,
@@ -82,7 +84,7 @@ function isSettled({ survey }: MemberSurvey, { authorities }: AuthorityState): b
 }
 
 function describeSettling(wanted: number): readonly string[] {
-  return [`Restart members one by one if they trust other authorities than generation ${wanted}.`];
+  return [`Restart members one by one if they trust other CAs than generation ${wanted}.`];
 }
 
 function describeSteps(
@@ -95,7 +97,7 @@ function describeSteps(
   const stops = (clients: WaitedClients, isForced: boolean, what: string) =>
     clients.count === 0 || isForced ? [] : [`Stop here for now, because ${clients.count} client certificates ${what}.`];
   return [
-    ...(trusted.includes(wanted) ? [] : [`Trust the authority of generation ${wanted} in addition to ${other}.`]),
+    ...(trusted.includes(wanted) ? [] : [`Trust the CA of generation ${wanted} in addition to ${other}.`]),
     'Restart members one by one if they do not trust both yet.',
     ...(trusted[0] === wanted
       ? []
@@ -117,7 +119,7 @@ function noClients(generation: number): GenerationClients {
   return { generation, withoutNewAuthority: none, withOldCertificate: none };
 }
 
-function refused(why: string): AuthorityPlanned {
+function refused(why: Wording): AuthorityPlanned {
   return { verdict: 'refused', why };
 }
 
@@ -129,8 +131,9 @@ export function authorityProblems(facts: ClusterFacts): Problems {
   return { lasting: [...lasting, ...facts.surveys.flatMap(listTransportProblems)], passing };
 }
 
-function listTransportProblems({ instanceId, survey }: MemberSurvey): readonly string[] {
+function listTransportProblems({ instanceId, survey }: MemberSurvey): readonly Wording[] {
   if (survey === null || survey.security.transport === 'tls') return [];
   const serves = survey.security.transport === 'plain' ? 'plain HTTP' : 'plain HTTP in addition to TLS';
-  return [`${instanceId} serves ${serves}: migrate the cluster to TLS first (MigrateToTls)`];
+  const ways = [toStart('migrate the cluster to TLS first', 'MigrateToTls', { to: 'tls' })];
+  return [{ text: `${instanceId} serves ${serves}`, member: instanceId, ways }];
 }

@@ -2,6 +2,8 @@
 
 import type { TransportRecord } from '#model/record/record.ts';
 import type { TransportMode } from '#model/record/start.ts';
+import type { Wording } from '#model/reports/findings.ts';
+import { toStart } from '#model/reports/wayOut.ts';
 import { nextTransport } from '#model/security/transport.ts';
 import { firstWithTls, servesTls } from '#model/versions/minors.ts';
 import { isSupported } from '#model/versions/versions.ts';
@@ -39,10 +41,11 @@ export function chooseNextTransport(surveys: readonly MemberSurvey[], to: Transp
 }
 
 /** Returns a problem if the etcd release of a member does not support TLS. */
-function listReleaseProblems({ instanceId, survey }: MemberSurvey): readonly string[] {
+function listReleaseProblems({ instanceId, survey }: MemberSurvey): readonly Wording[] {
   const version = survey?.description.etcd.version ?? null;
   if (version === null || !isSupported(version) || servesTls(version)) return [];
-  return [`${instanceId} runs etcd ${version}, which does not support TLS: upgrade to ${firstWithTls} or later first`];
+  const ways = [toStart(`upgrade to ${firstWithTls} or later first`, 'RollingUpgrade', {}, { to: 'X.Y.Z' })];
+  return [{ text: `${instanceId} runs etcd ${version}, which does not support TLS`, member: instanceId, ways }];
 }
 
 /** @param to null: the transport stays */

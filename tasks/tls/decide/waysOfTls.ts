@@ -40,7 +40,7 @@ export function listWaysOfAuthorityRotation(facts: HaltFacts): readonly WayOut[]
   const input = omitFields(haltedInput, 'action', 'sign', 'drop');
   const wasForced = haltedInput.sign === 'now' || haltedInput.drop === 'now';
   const wait = wasForced && { remark: 'Unlike the halted execution, that waits for the certificates of clients' };
-  const goal = 'return to the previous authority';
+  const goal = 'return to the previous CA';
   const back: WayOut = { kind: 'back', machine, input: { action: 'rollBack', ...input }, goal };
   if (haltedInput.action === 'rollBack') return [{ ...back, ...wait }, abandon];
 
@@ -48,7 +48,7 @@ export function listWaysOfAuthorityRotation(facts: HaltFacts): readonly WayOut[]
     kind: 'resume',
     machine,
     input,
-    goal: 'continue to the new authority',
+    goal: 'continue to the new CA',
     ...wait,
     ...remarkOnUnreadInput(facts),
   };

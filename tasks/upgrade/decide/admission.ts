@@ -5,6 +5,7 @@ import type { RotationRecord } from '#model/record/rotationRecord.ts';
 import type { Start } from '#model/record/start.ts';
 import { getHopFacts } from '#model/versions/hops.ts';
 import { parseMinor } from '#model/versions/versions.ts';
+import { getMachineName } from '../../executions/decide/executionNames.ts';
 import type { Admission, Hop } from '../tasks.ts';
 
 /**
@@ -26,7 +27,7 @@ export function planAdmission(
   { beganAt, until, pauseBetweenMembersSeconds = 0 }: UpgradeRecord,
   rotation: RotationRecord | null,
 ): Pick<Admission, 'request' | 'plan'> {
-  const reason = `${buildReasonPrefix(beganAt)}${to}`;
+  const reason = `upgrade of ${beganAt} to etcd ${to}`;
   const request = { reason, instances: 'all', pauseBetweenMembersSeconds, dryRun: false } as const;
   if (replaces) return { request: { ...request, instances: replaces, isRollback: true }, plan: { resumedFrom: null } };
   // The rotation ends at that time, and `chooseMember` then halts the upgrade.
@@ -37,8 +38,7 @@ export function planAdmission(
 }
 
 /** Returns whether a rotation belongs to this upgrade. */
-export function belongsToUpgrade({ reason }: RotationRecord, upgrade: UpgradeRecord | null): boolean {
-  return upgrade !== null && upgrade.endedAt === undefined && reason.startsWith(buildReasonPrefix(upgrade.beganAt));
+export function belongsToUpgrade({ execution, beganAt }: RotationRecord, upgrade: UpgradeRecord | null): boolean {
+  if (upgrade === null || upgrade.endedAt !== undefined) return false;
+  return getMachineName(execution) === 'RollingUpgrade' && beganAt >= upgrade.beganAt;
 }
-
-const buildReasonPrefix = (beganAt: string) => `upgrade of ${beganAt} to etcd `;

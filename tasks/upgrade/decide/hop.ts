@@ -1,3 +1,4 @@
+import type { Wording } from '#model/reports/findings.ts';
 import { type Minor, toClusterVersion } from '#model/versions/versions.ts';
 import { toExecutionName } from '../../executions/decide/executionNames.ts';
 import type { CheckedUpgrade, Hop, UpgradePlan } from '../tasks.ts';
@@ -52,7 +53,7 @@ export interface LadderFacts {
 
 export type Ladder =
   | { readonly verdict: 'planned'; readonly hops: readonly Hop[] }
-  | { readonly verdict: 'refused'; readonly reasons: readonly string[] };
+  | { readonly verdict: 'refused'; readonly reasons: readonly Wording[] };
 
 /** Returns `3_5_36-to-3_6_17-hop-1-of-2`. With a UUID, it fits the 80 characters of an execution's name. */
 export function hopName({ kind, from, to }: Hop, number: number, of: number): string {

@@ -6,6 +6,7 @@
  */
 
 import { Fault } from '#model/reports/faults.ts';
+import { joinFindings, type Wording } from '#model/reports/findings.ts';
 import { summarizeNames } from '#model/reports/shortTexts.ts';
 import { getHopFacts } from '#model/versions/hops.ts';
 import { compareVersions, isOlderMinor, type Minor, parseMinor } from '#model/versions/versions.ts';
@@ -37,6 +38,7 @@ export function checkHopConditions(facts: UpgradeFacts, hop: Hop): readonly stri
     throw new Fault(
       'InstanceLost',
       `${rejoined.member} has joined again, and lacks the raft snapshot for etcd ${into}`,
+      { member: rejoined.member },
     );
   return listUnknownConditions(facts, into);
 }
@@ -44,8 +46,8 @@ export function checkHopConditions(facts: UpgradeFacts, hop: Hop): readonly stri
 const findSurvey = ({ surveys }: UpgradeFacts, member: string): MemberSurvey['survey'] | undefined =>
   surveys.find(({ instanceId }) => instanceId === member)?.survey;
 
-function refuse(reasons: readonly string[]): Fault {
-  return new Fault('UpgradeNotPossible', `the upgrade stopped before the next member: ${reasons.join('; ')}`);
+function refuse(reasons: readonly Wording[]): Fault {
+  return new Fault('UpgradeNotPossible', joinFindings(reasons, 'the upgrade stopped before the next member: '));
 }
 
 /** A client can write a key between the plan of a hop and the minute in which the hop watches the API. */
@@ -58,7 +60,7 @@ function refuseNewV2Keys({ surveys, upgrade }: UpgradeFacts, { deletesV2Keys }: 
   );
 }
 
-function listBrokenConditions(facts: UpgradeFacts, hop: Hop, into: Minor): readonly string[] {
+function listBrokenConditions(facts: UpgradeFacts, hop: Hop, into: Minor): readonly Wording[] {
   const ladder = buildLadderFacts(facts, { action: 'resume', v2Keys: 'keep' });
   const { v2ApiOff } = getHopFacts(into);
   const serving = facts.surveys.filter(({ survey }) => survey?.v2Api).map(({ instanceId }) => instanceId);

@@ -5,7 +5,10 @@
  * agent/model/versions/hops.ts has what each minor requires. This file turns that into refusals (`listRefusedGates`), into
  * stops before the hop (`planPreparingStops`), and into the checks that workflows/upgradeHop.ts runs (`buildHop`).
  */
+
+import type { Wording } from '#model/reports/findings.ts';
 import { summarizeNames } from '#model/reports/shortTexts.ts';
+import { toAmend } from '#model/reports/wayOut.ts';
 import { chooseLadderSnapshotCount, getHopFacts, nextMinor, type Sourced, whyKnownBad } from '#model/versions/hops.ts';
 import { latestPatch, needsV2Flag } from '#model/versions/minors.ts';
 import {
@@ -136,14 +139,15 @@ function planV2Stops(facts: LadderFacts, next: Minor): readonly V2Stop[] {
 }
 
 /** Returns the conditions of a hop that only the operator can establish. They are checked again before each member. */
-export function listRefusedGates(facts: LadderFacts, into: Minor): string[] {
+export function listRefusedGates(facts: LadderFacts, into: Minor): Wording[] {
   const { authEnabled, v2Keys, deletesV2Keys, versions } = facts;
   const { authOff, emptyV2Store, leastPatchWithAuth: least } = getHopFacts(into);
-  const refusals: string[] = [];
+  const refusals: Wording[] = [];
   if (emptyV2Store !== undefined && v2Keys !== null && v2Keys.length > 0 && !deletesV2Keys)
-    refusals.push(
-      `the v2 store contains ${summarizeNames(v2Keys)}, but ${emptyV2Store.reason} (${emptyV2Store.source}): move their clients and the keys that are still needed to the v3 API, then start again with "v2Keys": "delete". Or choose a target up to 3.5`,
-    );
+    refusals.push({
+      text: `the v2 store contains ${summarizeNames(v2Keys)}, but ${emptyV2Store.reason} (${emptyV2Store.source}): move their clients and the keys that are still needed to the v3 API, or choose a target up to 3.5`,
+      ways: [toAmend('delete the v2 keys once they are no longer needed', { v2Keys: 'delete' })],
+    });
   if (authOff !== undefined && authEnabled)
     refusals.push(
       `etcd authentication is enabled, but ${authOff.reason} (${authOff.source}): disable it for the upgrade (etcdctl auth disable), and enable it afterwards${advisePatchBeforeAuthOff(versions)}`,

@@ -1,4 +1,7 @@
 /** Plans the hops to an older minor release, by etcd's downgrade protocol. Pure. */
+
+import type { Wording } from '#model/reports/findings.ts';
+import { toStart } from '#model/reports/wayOut.ts';
 import { downgradableMinors, getHopFacts, previousMinor } from '#model/versions/hops.ts';
 import { compareVersions, findHighestVersion, type Minor, parseMinor } from '#model/versions/versions.ts';
 import type { Hop } from '../tasks.ts';
@@ -29,14 +32,29 @@ export function planLadderDown(facts: LadderFacts, from: string, to: string): La
   return { verdict: 'planned', hops };
 }
 
-function whyNoDowngrade({ versions }: LadderFacts, from: string, to: string): string {
+function whyNoDowngrade({ versions }: LadderFacts, from: string, to: string): Wording {
   const [lowest = from] = [...versions].sort(compareVersions);
   if (parseMinor(lowest) === parseMinor(to))
-    return `members run ${lowest} and ${from}: an upgrade to ${parseMinor(from)} is unfinished. If it was abandoned, finish it with a target of ${parseMinor(from)} or later. Or start RotateInstances for the instances that run ${from}: their successors join with ${lowest}`;
+    return {
+      text: `members run ${lowest} and ${from}: an upgrade to ${parseMinor(from)} is unfinished. If it was abandoned, finish it with a target of ${parseMinor(from)} or later`,
+      ways: [
+        toStart(
+          `return to ${lowest} by replacing the instances that run ${from}`,
+          'RotateInstances',
+          { reason: `return to etcd ${lowest}` },
+          { instances: 'IDS' },
+        ),
+      ],
+    };
   const supported = downgradableMinors.map((minor) => `from ${minor} to ${previousMinor(minor)}`).join(' and ');
-  return `etcd does not support a downgrade from ${parseMinor(from)} to ${parseMinor(to)}, only ${supported}. RecoverCluster with {"to": TIME} returns the cluster to a time before the upgrade, with the release of that time and without the later writes. To keep them, deploy a new cluster with ${parseMinor(to)} and copy the keys`;
+  const goal =
+    'plan a recovery to a time before the upgrade, with the release of that time and without the later writes';
+  return {
+    text: `etcd does not support a downgrade from ${parseMinor(from)} to ${parseMinor(to)}, only ${supported}. To go back with all writes, deploy a new cluster with ${parseMinor(to)} and copy the keys`,
+    ways: [{ ...toStart(goal, 'RecoverCluster', { dryRun: true }, { to: 'TIME' }), isFinal: true }],
+  };
 }
 
-function refused(reason: string): Ladder {
+function refused(reason: Wording): Ladder {
   return { verdict: 'refused', reasons: [reason] };
 }

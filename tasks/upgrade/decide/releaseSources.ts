@@ -1,5 +1,6 @@
 /** Decides where the members get the releases of an upgrade. Pure. */
-import { explainMissingReleases } from '#model/versions/missingReleases.ts';
+import type { Wording } from '#model/reports/findings.ts';
+import { reportMissingReleases } from '#model/versions/missingReleases.ts';
 import type { CheckedUpgrade, Hop, UpgradePlan } from '../tasks.ts';
 import { chooseJoinStart } from './admission.ts';
 import { isByReplacement } from './hop.ts';
@@ -38,8 +39,8 @@ export function findReleaseSources(
 export function explainLackingReleases(
   { missingReleases = [], bucket }: UpgradeFacts,
   lacking: readonly string[],
-): string {
+): Wording {
   const missing = lacking.flatMap((version) => missingReleases.filter((release) => release.version === version));
-  if (bucket !== undefined && missing.length > 0) return explainMissingReleases(missing, bucket);
+  if (bucket !== undefined && missing.length > 0) return reportMissingReleases(missing, bucket);
   return `etcd ${lacking.join(', ')} is not available in the cluster's bucket`;
 }

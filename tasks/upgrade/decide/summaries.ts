@@ -1,9 +1,11 @@
 /** The field `summary` of an upgrade's plan, hops, steps and result. It is for a person who reads the console. Pure. */
 
-import { formatInput } from '#model/reports/wayOut.ts';
+import { joinFindings, toFinding, type Wording } from '#model/reports/findings.ts';
+import { formatWays, toStart } from '#model/reports/wayOut.ts';
 import { buildResumeInput } from '../../advice/decide/wayOut.ts';
 import { describePosition } from '../../cluster/decide/nextMember.ts';
 import { referToAgentLog } from '../../executions/decide/agentLog.ts';
+import { withSummary } from '../../executions/decide/withSummary.ts';
 import type { NextMember } from '../../sharedTasks.ts';
 import type { CheckedUpgrade, Hop, NextHop, UpgradePlan, UpgradeReport } from '../tasks.ts';
 import { directionWords, findDirection } from './direction.ts';
@@ -16,9 +18,7 @@ export function summarizePlan(plan: UpgradePlan, { action, dryRun }: CheckedUpgr
   const notes = [plan.alarmNotes ?? [], plan.pointOfNoReturn ?? []]
     .flat()
     .map((note) => `${note.charAt(0).toUpperCase()}${note.slice(1)}.`);
-  return [`${begin} ${intention}.`, ...notes, ...(plan.warnings ?? []).map((warning) => `Warning: ${warning}.`)].join(
-    ' ',
-  );
+  return [`${begin} ${intention}.`, ...notes, ...describeWarnings(plan)].join(' ');
 }
 
 function describeWork({ cluster, from, to, hops, order, estimatedSeconds }: UpgradePlan): string {
@@ -44,12 +44,17 @@ function describeWork({ cluster, from, to, hops, order, estimatedSeconds }: Upgr
 }
 
 /** It is also the result of an upgrade that pauses after this hop. */
-export function summarizeHop({ hop, done, remaining }: Omit<NextHop, 'summary'>, request: CheckedUpgrade): string {
-  if (remaining === 0) return 'No hop is left.';
+export function summarizeHop(next: Omit<NextHop, 'summary'>, request: CheckedUpgrade): NextHop {
+  const { hop, done, remaining } = next;
+  if (remaining === 0) return withSummary(next, 'No hop is left.');
   const v2Api = hop.turnsV2Api === undefined ? '' : `, and turns the v2 API ${hop.turnsV2Api}`;
   const summary = `Hop ${done + 1} of ${done + remaining} takes every member from etcd ${hop.from} to ${hop.to}${v2Api}.`;
-  if (!request.pauseBetweenHops || remaining === 1) return summary;
-  return `${summary} After it, the upgrade pauses with the lock held. Start RollingUpgrade with ${formatInput(buildResumeInput({ pausesBetweenHops: true }))} to continue.`;
+  if (!request.pauseBetweenHops || remaining === 1) return withSummary(next, summary);
+  const ways = [toStart('continue', 'RollingUpgrade', buildResumeInput({ pausesBetweenHops: true }))];
+  return withSummary(
+    { ...next, ways },
+    `${summary} After it, the upgrade pauses with the lock held. ${formatWays(ways)}.`,
+  );
 }
 
 export function summarizeStep(next: NextMember, { to, kind }: Hop, cluster: string): string {
@@ -65,22 +70,23 @@ export function summarizeStep(next: NextMember, { to, kind }: Hop, cluster: stri
   ].join(' ');
 }
 
-export function summarizeResult({
-  cluster,
-  from,
-  to,
-  abandoned,
-  hops,
-  warnings = [],
-}: Omit<UpgradeReport, 'summary'>): string {
+export function summarizeResult(report: Omit<UpgradeReport, 'summary'>): string {
+  const { cluster, from, to, abandoned, hops } = report;
   if (abandoned) return `The upgrade of cluster ${cluster} is abandoned. Each member keeps the release that it has.`;
   const before = from === to || hops.length === 0 ? '' : ` Before, it ran ${from}.`;
-  return `Every member of cluster ${cluster} runs etcd ${to}.${before}${warnings.map((warning) => ` Warning: ${warning}.`).join('')}`;
+  return [`Every member of cluster ${cluster} runs etcd ${to}.${before}`, ...describeWarnings(report)].join(' ');
 }
 
-export function withWarnings<Fields extends object>(
-  fields: Fields & { readonly warnings?: readonly string[] },
-  added: readonly string[],
-): Fields {
-  return added.length === 0 ? fields : { ...fields, warnings: [...(fields.warnings ?? []), ...added] };
+type Warned = Pick<UpgradePlan, 'warnings' | 'ways'>;
+
+function describeWarnings({ warnings = [], ways = [] }: Warned): readonly string[] {
+  return [...warnings.map((warning) => `Warning: ${warning}.`), ...ways.map((way) => `${formatWays([way])}.`)];
+}
+
+/** Adds the sentences to `warnings`, and their ways out to `ways`. */
+export function withWarnings<Fields extends object>(fields: Fields & Warned, added: readonly Wording[]): Fields {
+  if (added.length === 0) return fields;
+  const warnings = [...(fields.warnings ?? []), ...added.map((warning) => toFinding(warning).text)];
+  const ways = [...(fields.ways ?? []), ...(joinFindings(added).ways ?? [])];
+  return { ...fields, warnings, ...(ways.length > 0 && { ways }) };
 }

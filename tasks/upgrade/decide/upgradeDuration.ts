@@ -61,6 +61,6 @@ export function warnOfTimeLimit(
 ): readonly string[] {
   if (until === undefined || estimatedSeconds === 0 || nowMs + estimatedSeconds * 1_000 <= Date.parse(until)) return [];
   return [
-    `the upgrade takes about ${formatSeconds(estimatedSeconds)}, but it begins no member after ${until}. It then halts, and keeps the lock`,
+    `the upgrade takes about ${formatSeconds(estimatedSeconds)}, but it changes no further member after ${until}. It then halts, and keeps the lock`,
   ];
 }

@@ -2,14 +2,22 @@
 
 import { spaceToRun } from '#model/data/volumeSpace.ts';
 import type { Flags } from '#model/process/flags.ts';
+import type { Wording } from '#model/reports/findings.ts';
 import { whyKnownBad } from '#model/versions/hops.ts';
 import { latestPatch } from '#model/versions/minors.ts';
 import type { MissingRelease } from '#model/versions/missingReleases.ts';
 import { compareVersions, isOlderMinor, type Minor, parseMinor } from '#model/versions/versions.ts';
 import type { Survey } from '../../../agent/protocol.ts';
 import { type ClusterFacts, type MemberSurvey, toReports } from '../../cluster/decide/clusterFacts.ts';
-import { clockProblems, linkProblems, type Problems, passingProblems } from '../../cluster/decide/clusterProblems.ts';
-import { areSwitchedOff, switchedOffText } from '../../cluster/decide/groupInstances.ts';
+import {
+  clockProblems,
+  describeUncreated,
+  describeUnrestored,
+  linkProblems,
+  type Problems,
+  passingProblems,
+} from '../../cluster/decide/clusterProblems.ts';
+import { areSwitchedOff, switchOffProblems } from '../../cluster/decide/groupInstances.ts';
 import { dataProblems, type MemberReport } from '../../cluster/decide/memberReports.ts';
 import { lockProblems } from '../../lock/decide/lockRules.ts';
 import { preflightProblems, processProblems } from '../../rotation/decide/rotationPreflight.ts';
@@ -55,7 +63,8 @@ export function upgradeProblems(
   const { bootstrap, rotation, upgrade, surveys } = facts;
   const reports = toReports(surveys);
   // Without members, every member would seem to run the target.
-  if (areSwitchedOff(facts.groups)) return { lasting: [switchedOffText, ...lockProblems(facts)], passing: [] };
+  if (areSwitchedOff(facts.groups))
+    return { lasting: [...switchOffProblems(facts.groups), ...lockProblems(facts)], passing: [] };
   // A rollback does not depend on disk space or clocks: it uses releases that are installed already.
   if (action === 'rollBack') {
     const replaces = upgrade?.current !== undefined && listInstancesToReplace(upgrade.current, reports).length > 0;
@@ -71,15 +80,9 @@ export function upgradeProblems(
   return {
     lasting: [
       ...(strategy === 'replace' ? replacementProblems(facts, reports) : dataProblems(reports, facts.holderEnded)),
-      ...(bootstrap?.createdAt === undefined
-        ? ['the cluster is not marked as created: run ClusterBootstrap first']
-        : []),
+      ...(bootstrap?.createdAt === undefined ? [describeUncreated(facts.cluster)] : []),
       ...lockProblems(facts),
-      ...(owed !== null
-        ? [
-            `the rotation that started at ${owed.beganAt} has not restored the Auto Scaling group: start RotateInstances again first`,
-          ]
-        : []),
+      ...(owed !== null ? [describeUnrestored(owed)] : []),
       ...surveys.flatMap(spaceProblems),
       ...surveys.flatMap(clockProblems),
     ],
@@ -93,9 +96,8 @@ export function upgradeProblems(
 }
 
 /** Returns the problems that prevent the replacement of instances, such as a max size that is too small. */
-function replacementProblems(facts: ClusterFacts, reports: readonly MemberReport[]): readonly string[] {
-  const { groups, rotation, holderEnded } = facts;
-  return preflightProblems({ created: true, lock: null, holderEnded, groups, rotation, reports }).lasting;
+function replacementProblems(facts: ClusterFacts, reports: readonly MemberReport[]): readonly Wording[] {
+  return preflightProblems({ ...facts, created: true, lock: null, reports }).lasting;
 }
 
 /** Returns the field `space` of the plan. */
@@ -108,7 +110,7 @@ export function findTightestVolume({ surveys }: Pick<UpgradeFacts, 'surveys'>): 
   return space === undefined ? {} : { space };
 }
 
-function spaceProblems({ instanceId, survey }: MemberSurvey): string[] {
+function spaceProblems({ instanceId, survey }: MemberSurvey): Wording[] {
   // An instance that waits to join has no folder of releases, and its agent checks the space itself.
   if (survey === null || survey.description.phase === 'joining') return [];
   const needed = spaceToRun(survey.dataBytes);
@@ -122,15 +124,15 @@ function spaceProblems({ instanceId, survey }: MemberSurvey): string[] {
       : [
           `the volume with the releases of ${instanceId} has ${mib(survey.releasesFreeBytes)} of free space, but needs ${mib(spaceForRelease)}`,
         ]),
-  ];
+  ].map((text) => ({ text, member: instanceId }));
 }
 
 /** Returns the members whose v2 keys could not be listed, with the reason. */
-export function v2Problems({ surveys }: Pick<UpgradeFacts, 'surveys'>): readonly string[] {
+export function v2Problems({ surveys }: Pick<UpgradeFacts, 'surveys'>): readonly Wording[] {
   return surveys.flatMap(({ instanceId, survey }) =>
     survey === null || survey.v2Problem === ''
       ? []
-      : [`the v2 store of ${instanceId} could not be listed: ${survey.v2Problem}`],
+      : { text: `the v2 store of ${instanceId} could not be listed: ${survey.v2Problem}`, member: instanceId },
   );
 }
 
@@ -138,7 +140,7 @@ export function v2Problems({ surveys }: Pick<UpgradeFacts, 'surveys'>): readonly
  * Returns members with an old cluster version. If all members run the same minor release, the version changes within
  * seconds.
  */
-function clusterVersionProblems(surveys: readonly MemberSurvey[]): string[] {
+function clusterVersionProblems(surveys: readonly MemberSurvey[]): Wording[] {
   const known = surveys.flatMap(({ survey }) => survey?.description ?? []);
   const running = new Set(known.map(({ etcd }) => (etcd.version === null ? null : parseMinor(etcd.version))));
   const [minor] = running;
@@ -146,7 +148,8 @@ function clusterVersionProblems(surveys: readonly MemberSurvey[]): string[] {
   return known.flatMap(({ instanceId, member }) => {
     const reported = member?.clusterVersion ?? null;
     if (reported === null || parseMinor(reported) === minor) return [];
-    return [`${instanceId} reports the cluster version ${reported}, although every member runs ${minor}`];
+    const text = `${instanceId} reports the cluster version ${reported}, although every member runs ${minor}`;
+    return { text, member: instanceId };
   });
 }
 

@@ -2,6 +2,8 @@
 
 import { describeUnfitFlags, hasSeparateHttpPort } from '#model/process/flags.ts';
 import { isOfHolder } from '#model/record/lockHolder.ts';
+import type { Finding, Wording } from '#model/reports/findings.ts';
+import { toAmend, toStart } from '#model/reports/wayOut.ts';
 import { whyRevocationIsIgnored } from '#model/security/revocations.ts';
 import { warnOfClientEffects } from '#model/versions/clientEffects.ts';
 import { panicsOnV2Requests } from '#model/versions/hops.ts';
@@ -27,6 +29,7 @@ import { explainLackingReleases, findReleaseSources } from './releaseSources.ts'
 import { warnOfHalt, warnOfOptions, whyOptionIsRefused } from './resumedOptions.ts';
 import { listRevivedBy } from './revival.ts';
 import { getRelease, listInstancesToReplace, type Releases, warnOfUnknownReleases, whyNoRollback } from './rollback.ts';
+import { withWarnings } from './summaries.ts';
 import { estimateHops, sumSeconds } from './upgradeDuration.ts';
 import { buildLadderFacts, findTightestVolume, type UpgradeFacts } from './upgradeFacts.ts';
 import { chooseTarget, type Target } from './upgradeTarget.ts';
@@ -35,8 +38,8 @@ import { describePointOfNoReturn } from './wayBack.ts';
 
 export type Planned =
   | { readonly verdict: 'planned'; readonly plan: UpgradePlan }
-  /** One sentence for each reason. `lacking` has the versions without a source, if that is the only reason. */
-  | { readonly verdict: 'refused'; readonly reasons: readonly string[]; readonly lacking?: readonly string[] };
+  /** `lacking` has the versions without a source, if that is the only reason. */
+  | { readonly verdict: 'refused'; readonly reasons: readonly Wording[]; readonly lacking?: readonly string[] };
 
 /** @param lastBackup newest known backup */
 export function planUpgrade(
@@ -46,7 +49,7 @@ export function planUpgrade(
   lastBackup: UpgradePlan['lastBackup'] = null,
 ): Planned {
   const wanted = chooseWanted(facts, request);
-  if (typeof wanted === 'string') return refused(wanted);
+  if ('text' in wanted) return refused(wanted);
   const ladder = buildLadderFacts(facts, request);
   const back = wanted.rollBack === undefined ? null : planRollback(facts, ladder, wanted.rollBack);
   // After the cluster version has changed, a halted rollback can only be replaced by the upgrade.
@@ -76,23 +79,25 @@ export function planUpgrade(
   ];
   return {
     verdict: 'planned',
-    plan: {
-      cluster,
-      from,
-      to,
-      hops,
-      order,
-      lastBackup,
-      releases,
-      estimatedSeconds: sumSeconds(estimates),
-      estimates,
-      ...(hops.length > 0 && { pointOfNoReturn: describePointOfNoReturn(hops) }),
-      ...findTightestVolume(facts),
-      ...(request.pauseBetweenHops && { pausesBetweenHops: true }),
-      steps: hops.length === 0 ? [`every member already runs ${to}`] : describeSteps(hops, order, to, strategy),
-      resumedFrom: request.action === 'upgrade' || facts.upgrade === null ? null : facts.upgrade.beganAt,
-      ...(warnings.length > 0 && { warnings }),
-    },
+    plan: withWarnings<UpgradePlan>(
+      {
+        cluster,
+        from,
+        to,
+        hops,
+        order,
+        lastBackup,
+        releases,
+        estimatedSeconds: sumSeconds(estimates),
+        estimates,
+        ...(hops.length > 0 && { pointOfNoReturn: describePointOfNoReturn(hops) }),
+        ...findTightestVolume(facts),
+        ...(request.pauseBetweenHops && { pausesBetweenHops: true }),
+        steps: hops.length === 0 ? [`every member already runs ${to}`] : describeSteps(hops, order, to, strategy),
+        resumedFrom: request.action === 'upgrade' || facts.upgrade === null ? null : facts.upgrade.beganAt,
+      },
+      warnings,
+    ),
   };
 }
 
@@ -109,9 +114,14 @@ function listRefusals(
   request: CheckedUpgrade,
   hops: readonly Hop[],
   to: string,
-): readonly string[] {
+): readonly Wording[] {
   if (request.strategy === 'replace' && hops.some(({ kind }) => kind === 'downgrade'))
-    return ['no member can join during a downgrade, so its strategy must be "inPlace"'];
+    return [
+      {
+        text: 'no member can join during a downgrade, so it cannot replace the instances',
+        ways: [toAmend('downgrade in place', { strategy: 'inPlace' })],
+      },
+    ];
   const refusal =
     whyV2ApiIsRefused(request, to) ?? whyOptionIsRefused(request, hops) ?? whyMembersWouldBeRejected(facts, hops);
   if (refusal !== null) return [refusal];
@@ -195,9 +205,10 @@ export function planAbandonment({ lock, upgrade }: Pick<UpgradeFacts, 'lock' | '
   return { verdict: 'planned', plan };
 }
 
-function noHaltedUpgrade(action: CheckedUpgrade['action']): string {
+function noHaltedUpgrade(action: CheckedUpgrade['action']): Finding {
   const what = action === 'rollBack' ? 'roll back' : action;
-  return `there is no halted upgrade to ${what}; start one with {"to": "X.Y.Z"}`;
+  const ways = [toStart('begin a new upgrade', 'RollingUpgrade', {}, { to: 'X.Y.Z' })];
+  return { text: `there is no halted upgrade to ${what}`, ways };
 }
 
 interface Wanted extends Target {
@@ -205,17 +216,17 @@ interface Wanted extends Target {
 }
 
 /** Returns the target release, or a refusal if there is nothing to resume. */
-function chooseWanted(facts: UpgradeFacts, { action, to }: CheckedUpgrade): Wanted | string {
+function chooseWanted(facts: UpgradeFacts, { action, to }: CheckedUpgrade): Wanted | Finding {
   if (action === 'upgrade') return chooseTarget(facts, to);
   const { upgrade, lock } = facts;
   // An upgrade that had finished but still holds the lock can be resumed, to release it.
   if (upgrade === null || lock?.holder === undefined) return noHaltedUpgrade(action);
   if (upgrade.endedAt !== undefined && !isOfHolder(upgrade, lock))
-    return `${lock.holder} holds the lock but recorded no upgrade, so there is nothing to resume`;
+    return { text: `${lock.holder} holds the lock but recorded no upgrade, so there is nothing to resume` };
   const goesBack = action === 'rollBack' || (action === 'resume' && upgrade.current?.back === true);
   if (!goesBack) return { to: upgrade.to, warnings: [] };
   const hop = upgrade.endedAt === undefined ? upgrade.current : undefined;
-  if (hop === undefined) return 'the halted upgrade has no unfinished hop: there is nothing to roll back';
+  if (hop === undefined) return { text: 'the halted upgrade has no unfinished hop: there is nothing to roll back' };
   return { to: hop.from, warnings: [], rollBack: hop };
 }
 
@@ -313,6 +324,6 @@ function describePurpose({ kind, deletesV2Keys, turnsV2Api }: Hop): string {
   return kind === 'restart' ? ' so that it takes a raft snapshot' : '';
 }
 
-function refused(reason: string): Planned {
+function refused(reason: Wording): Planned {
   return { verdict: 'refused', reasons: [reason] };
 }

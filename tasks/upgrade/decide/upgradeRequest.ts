@@ -41,7 +41,7 @@ export const upgradeInput = machineInput({
       'How long it watches `upgradeAlarms` after each member. Default: the setting',
     ),
     ignoreAlarms: field(boolean, 'This execution does not read `upgradeAlarms`. Default: false'),
-    until: field(timeLimit(nowMs), 'Begins no member after this time, and halts. Default: no limit'),
+    until: field(timeLimit(nowMs), 'After this time, it upgrades no further member, and halts. Default: no limit'),
     v2Keys: field(choice(['keep', 'delete']), '`keep` refuses 3.6 while there are v2 keys.', 'keep'),
     v2Api: field(boolean, 'Turns the v2 API on, or keeps it on, for a target up to 3.5. Default: false'),
     ignoreV2Clients: field(boolean, 'This execution turns the v2 API off even if clients use it. Default: false'),

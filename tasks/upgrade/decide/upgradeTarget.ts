@@ -1,4 +1,7 @@
 /** Chooses the release for a target such as `3.6` or `latest`. Pure. */
+
+import type { Finding } from '#model/reports/findings.ts';
+import { toAmend } from '#model/reports/wayOut.ts';
 import { whyKnownBad } from '#model/versions/hops.ts';
 import { describeMissingRelease } from '#model/versions/missingReleases.ts';
 import { compareVersions, findHighestVersion, isSupported, parseMinor } from '#model/versions/versions.ts';
@@ -15,7 +18,7 @@ export interface Target {
 export function chooseTarget(
   { surveys, releases, missingReleases = [] }: UpgradeFacts,
   wanted: string,
-): Target | string {
+): Target | Finding {
   if (isSupported(wanted)) return { to: wanted, warnings: [] };
   const known = surveys.flatMap(({ survey }) => survey ?? []);
   const running = findHighestVersion(known.map(({ description }) => description.etcd.version));
@@ -28,7 +31,7 @@ export function chooseTarget(
   // If none is available, the plan refuses the newest known release, and explains how to upload it.
   const to = findHighestVersion(usable) ?? newest;
   if (running !== null && compareVersions(to, running) < 0)
-    return `"${wanted}" is etcd ${to}, but a member runs ${running}. To downgrade, name the release: "${to}"`;
+    return { text: `"${wanted}" is etcd ${to}, but a member runs ${running}`, ways: [toAmend('downgrade', { to })] };
   if (compareVersions(to, newest) >= 0) return { to, warnings: [] };
   const missing = missingReleases.find(({ version }) => version === newest);
   const reason = missing === undefined ? `${newest} is not available` : describeMissingRelease(missing);

@@ -1,7 +1,9 @@
 /** Decides when an upgrade turns the v2 API off or on, and what the operator has to know about that. Pure. */
 
 import type { UpgradeRecord } from '#model/record/record.ts';
+import type { Wording } from '#model/reports/findings.ts';
 import type { WayOut } from '#model/reports/wayOut.ts';
+import { toAmend } from '#model/reports/wayOut.ts';
 import { panicsOnV2Requests } from '#model/versions/hops.ts';
 import { needsV2Flag, servesV2Api } from '#model/versions/minors.ts';
 import { isSupported } from '#model/versions/versions.ts';
@@ -75,9 +77,12 @@ export function withV2Watches(hops: readonly Hop[], { ignoreV2Clients }: Checked
 }
 
 /** Returns why the request cannot have the v2 API; null if it can, or does not ask for it. */
-export function whyV2ApiIsRefused({ v2Api }: CheckedUpgrade, to: string): string | null {
+export function whyV2ApiIsRefused({ v2Api }: CheckedUpgrade, to: string): Wording | null {
   if (!v2Api || servesV2Api(to, true)) return null;
-  return `the input has "v2Api": true, but etcd ${to} has no v2 API: choose a target up to 3.5`;
+  return {
+    text: `the v2 API is requested, but etcd ${to} has no v2 API: choose a target up to 3.5`,
+    ways: [toAmend('upgrade without the v2 API', {}, { omits: ['v2Api'] })],
+  };
 }
 
 export function warnOfV2Changes(hops: readonly Hop[], hasAuth: boolean): readonly string[] {

@@ -1,24 +1,26 @@
 /** The words for clients that use the v2 API, or may use it. Pure. */
 
+import type { Finding } from '#model/reports/findings.ts';
 import { summarizeNames } from '#model/reports/shortTexts.ts';
 import type { V2Use } from '#model/reports/v2Use.ts';
+import { toAmend } from '#model/reports/wayOut.ts';
 
-const override = 'To turn the API off although its clients then fail, add "ignoreV2Clients": true';
+const override = toAmend('turn the API off although its clients then fail', { ignoreV2Clients: true });
 
 /**
  * @param changedKeys null: unknown
  * @param period completes "clients have used the v2 API"
  */
-export function describeV2Use(uses: readonly V2Use[], changedKeys: readonly string[] | null, period: string): string {
+export function describeV2Use(uses: readonly V2Use[], changedKeys: readonly string[] | null, period: string): Finding {
   const counts = uses.map(
     ({ member, requests, watchers }) => `${member} (requests: ${requests}, watchers: ${watchers})`,
   );
-  return [
+  const sentences = [
     `clients have used the v2 API ${period}, on ${counts.join(', ')}`,
     describeChanges(changedKeys),
     'Move these clients to the v3 API, or stop them',
-    override,
-  ].join('. ');
+  ];
+  return { text: sentences.join('. '), ways: [override] };
 }
 
 function describeChanges(keys: readonly string[] | null): string {

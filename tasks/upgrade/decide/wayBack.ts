@@ -85,7 +85,7 @@ export function chooseWayBack(record: UpgradeRecord, reports: readonly MemberRep
   if (down.length < 2 || listMembersToRevive(current, reports).length > 0) return way;
   return {
     ...way,
-    remark: `This rollback cures only one member that is down: first repair all but one of ${down.join(', ')}`,
+    remark: `This rollback repairs only one member that is down: first repair all but one of ${down.join(', ')}`,
   };
 }
 

@@ -104,7 +104,7 @@ function buildAbandonment({ reports }: HaltFacts): WayOut {
   const [release, ...others] = new Set(selectMembers(reports).map(getRelease));
   return release != null && others.length === 0
     ? abandonTo(`stay with etcd ${release} and release the lock`, null)
-    : abandonTo('leave each member with its release and release the lock', `Mind that ${rebalancingWarning}`);
+    : abandonTo('leave each member with its release and release the lock', `Note that ${rebalancingWarning}`);
 }
 
 /** etcd admits no member during a downgrade, and its steps need all members. */

@@ -164,7 +164,7 @@ test.each([
   const { context, state } = cluster(names);
   Object.assign(state, more);
   const stalled = resultAfter(10_000, takeLeadership(step, context));
-  await expect(stalled).rejects.toThrow('within 10 s: no member can take over from the leader');
+  await expect(stalled).rejects.toThrow('within 10 s: no other member can become the leader');
 });
 
 test.each<[string, AdoptionContext['readClusterView']]>([

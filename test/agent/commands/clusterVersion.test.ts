@@ -79,5 +79,5 @@ test('if the writes cause no raft snapshot in time, the fault has both indexes',
   putSnapshot(context, 39);
   useTimersWithSleep();
   const taken = takeRaftSnapshot({ timeoutMs }, { ...context, receivedAtMs: performance.now() });
-  await expect(taken).rejects.toThrow('its newest snapshot is at 39, and its log was at 40');
+  await expect(taken).rejects.toThrow('its newest snapshot is at 39, and its Raft log was at 40');
 });

@@ -87,7 +87,7 @@ test('an instance without data stops nothing', async () => {
 test.each<[string, Record<string, object>, string, string[]]>([
   ['the lock is free', { record: { lock: async () => ({ token: 7 }) } }, 'current token 7, lock free', []],
   ['etcd still runs', { supervisor: { pid: 5, swap: async () => {} } }, 'no longer supervises etcd', []],
-  ['the upload fails', { uploadData: failing('denied') }, 'the data of i-1 was not copied: denied', ['stop']],
+  ['the upload fails', { uploadData: failing('denied') }, 'the data of i-1 was not saved: denied', ['stop']],
   ['the copy is not recorded', { record: { writeCopy: failing('throttled') } }, 'throttled', ['stop', 'upload']],
 ])('the data is not set aside if %s', async (_, parts, text, expected) => {
   const { store, events, context } = member(parts);

@@ -87,6 +87,8 @@ test.each<[number, Partial<AdoptionFacts>, boolean]>([
   [1_572_865, { flags: ['max-request-bytes=5000000'] }, true],
 ])('a value of %i bytes with %j is refused: %s', (bytes, stack, isRefused) =>
   expect(whyValueDoesNotFit(factsWith({}, { ...withLargest(bytes), ...stack }), [oldMember(1)])).toEqual(
-    isRefused ? expect.stringContaining('--ignore limits') : null,
+    isRefused
+      ? expect.objectContaining({ ways: [expect.objectContaining({ kind: 'amend', input: { ignore: ['limits'] } })] })
+      : null,
   ),
 );

@@ -70,7 +70,7 @@ describe('the actions of AdoptCluster', () => {
     ['adopt', inPhase('serving'), 'Continue from the phase serving.'],
     ['adopt', inPhase('leaving'), 'Reverse the rollback'],
     ['resume', inPhase('leaving'), 'Continue from the phase leaving.'],
-    ['rollBack', inPhase('serving'), 'Restore the old names'],
+    ['rollBack', inPhase('serving'), 'Restore the old DNS records'],
     ['abandon', null, 'Release the lock.'],
     ['finish', inPhase('adopted'), 'Set the size of old-group to 0.'],
     ['finish', { phase: 'adopted', old: withoutGroup, beganAt: '' }, 'End the adoption.'],
@@ -80,6 +80,7 @@ describe('the actions of AdoptCluster', () => {
       warnings: [],
       old: null,
       ...(action === 'resume' && { completes: 'rollBack' }),
+      ...(action === 'adopt' && { ways: [expect.objectContaining({ kind: 'amend', input: { emptyGroup: true } })] }),
       steps: [
         step,
         ...(['adopt', 'resume'].includes(action) && (action === 'adopt' || adoption?.phase !== 'leaving')

@@ -1,5 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { mebibyte } from '#model/data/volumeSpace.ts';
+import { formatFinding } from '#model/reports/findings.ts';
 import { formatLockValue } from '#model/rules/adoptionSteps.ts';
 import { adoptionTimeoutMs, buildAdoptionPlan } from '../../../tasks/adoption/decide/adoptionPlan.ts';
 import { type AdoptionFacts, adoptionProblems } from '../../../tasks/adoption/decide/adoptionPreflight.ts';
@@ -45,7 +46,7 @@ describe('the preflight of an adoption', () => {
     ["http://10.1.0.2:2379 of this stack's own", given({ adopt: { endpoints: ['http://10.1.0.2:2379'] } })],
     ['adopt.stack is old, but eu-west-1 has no stack', given({ oldGroups: [] })],
     ['adopt.group is g, but', given({ oldGroups: [], adopt: { ...noGroup.adopt, group: 'g' } })],
-    ['has several groups', given({ oldGroups: [group, { ...group, addresses: new Map() }] })],
+    ['has several Auto Scaling groups', given({ oldGroups: [group, { ...group, addresses: new Map() }] })],
     ['set clientCidrs', given({ admitsClients: false })],
     ['sg-1 does not allow the old members at 10.0.0.2, 10.0.0.3', given({ security: allowing('10.0.0.1/32') })],
     ['sg-1 does not allow the old members at 10.0.0.1,', given({ security: allowing('10.0.0.0/24', 2379) })],
@@ -54,7 +55,7 @@ describe('the preflight of an adoption', () => {
     ['versions 3.2 and 3.1', factsWith(third({ clusterVersion: '3.1.0' }))],
     ['i-7 holds the key /_upgrade_lock', factsWith({ lockValue: 'i-7' })],
     [
-      'old3 (10.0.0.3) holds up to 641 MiB, and its log needs up to 384 MiB, which may fill a tmpfs of 1024 MiB',
+      'old3 (10.0.0.3) holds up to 641 MiB, and its WAL needs up to 384 MiB, which may fill a tmpfs of 1024 MiB',
       factsWith(large),
     ],
     ['holds up to 641 MiB', factsWith(third({ residentBytes: 641 * mebibyte }), { ignore: ['clients'] })],
@@ -72,9 +73,10 @@ describe('the preflight of an adoption', () => {
     ['at most 3600 s', factsWith({ oldNames: { records: [{ ...record, ttlSeconds: 3_601 }], problem: '' } })],
     ['must be a simple', factsWith({ oldNames: { records: [{ ...record, routing: 'other' }], problem: '' } })],
     ['must be a simple record', factsWith({ oldNames: { records: [{ ...record, ttlSeconds: null }], problem: '' } })],
-  ])('refuses: %s', (text, facts) =>
-    expect(adoptionProblems(facts)).toEqual({ lasting: [expect.stringContaining(text)], passing: [] }),
-  );
+  ])('refuses: %s', (text, facts) => {
+    const { lasting, passing } = adoptionProblems(facts);
+    expect([lasting.map(formatFinding), passing]).toEqual([[expect.stringContaining(text)], []]);
+  });
 
   const silent = { url: 'http://10.0.0.3:2379', clusterId: '', problem: 'timeout' };
   test.each<[string, AdoptionFacts]>([
@@ -152,7 +154,7 @@ describe('the plan of an adoption', () => {
       'Write /_upgrade_lock and /_self_maintenance_lock, so that an old leader removes no new member.',
       'Add 5 members with etcd 3.2.1, one by one. All 3 old members stay.',
       'Back up a new member to the archive.',
-      'Point the names below release.example.org to the new members, and wait for their TTL.',
+      'Point the DNS records below release.example.org to the new members, and wait for their TTL.',
       'Show the old members that still serve clients.',
       'Wait for the confirmation. From then on there is no way back.',
       'Remove the old members, one by one, the leader last.',
@@ -165,7 +167,7 @@ describe('the plan of an adoption', () => {
     const { old, steps, warnings } = buildAdoptionPlan({ ...withTls('3.3.0', 'withoutAgent'), legacyNames: undefined });
     expect(old).toMatchObject({ transport: 'tls', needsLockKey: false, needsUser: true });
     expect(steps.map((step) => step.split(' ')[0]).join(' ')).toBe(
-      'Suspend Create Add Back Move Show Wait Remove Restart Leave',
+      'Suspend Create Add Back Transfer Show Wait Remove Restart Leave',
     );
     expect(steps.at(-3)).toBe('Remove the old members, one by one.');
     expect(warnings).toEqual([]);

@@ -2,6 +2,7 @@ import { expect, test } from '@jest/globals';
 import type { AdoptionPhase, OldCluster } from '#model/record/adoption.ts';
 import { buildAdoptionReport } from '../../../tasks/adoption/decide/adoptionPhases.ts';
 import { buildAdoptionPlan } from '../../../tasks/adoption/decide/adoptionPlan.ts';
+import { adoptionInput } from '../../../tasks/adoption/decide/adoptionRequest.ts';
 import type { AdoptionRequest } from '../../../tasks/adoption/tasks.ts';
 import { factsWith } from './facts.ts';
 
@@ -38,12 +39,12 @@ test('the report is empty if no adoption has begun', () =>
 
 const afterwards = ['set etcdVersion to 3.2.32', 'docs/adopting.md#afterwards'];
 test.each<[AdoptionPhase, AdoptionRequest['action'], string[], object]>([
-  ['serving', 'adopt', ['--confirm etcd', '--roll-back'], {}],
-  ['serving', 'adopt', ['--ignore clients', '--confirm etcd', '--roll-back'], { inUse }],
-  ['serving', 'abandon', ['--resume', '--roll-back'], {}],
-  ['removing', 'abandon', ['--resume'], {}],
+  ['serving', 'adopt', ['Confirm the adoption', 'can still be undone'], {}],
+  ['serving', 'adopt', ['Point the clients', 'Confirm the adoption', 'can still be undone'], { inUse }],
+  ['serving', 'abandon', ['has not ended', 'can still be undone'], {}],
+  ['removing', 'abandon', ['has not ended'], {}],
   ['rolledBack', 'abandon', ['The old cluster is as it was'], {}],
-  ['adopted', 'adopt', [`--finish', which sets the size of old-group to 0`, ...afterwards], {}],
+  ['adopted', 'adopt', ['Terminate the old instances', ...afterwards], {}],
   ['adopted', 'adopt', ['Stop etcd on the old hosts', ...afterwards], { old: withoutGroup }],
   ['finished', 'finish', afterwards, {}],
   [
@@ -55,3 +56,20 @@ test.each<[AdoptionPhase, AdoptionRequest['action'], string[], object]>([
 ])('in the phase %s after %s, the next steps are %j', (phase, action, steps, more) =>
   expect(report(phase, action, more).next).toEqual(steps.map((step) => expect.stringContaining(step))),
 );
+
+const [confirm, rollBack, resume] = [{ confirm: 'etcd' }, { action: 'rollBack' }, { action: 'resume' }];
+test.each<[AdoptionPhase, AdoptionRequest['action'], object[], object]>([
+  ['serving', 'adopt', [confirm, rollBack], {}],
+  ['serving', 'adopt', [confirm, { ...confirm, ignore: ['clients'] }, rollBack], { inUse }],
+  ['serving', 'resume', [confirm, { ...confirm, emptyGroup: false }, rollBack], { emptiesGroup: true }],
+  ['serving', 'abandon', [resume, rollBack], {}],
+  ['removing', 'abandon', [resume], {}],
+  ['rolledBack', 'rollBack', [{}], {}],
+  ['adopted', 'adopt', [{ action: 'finish' }], {}],
+  ['finished', 'finish', [], {}],
+])('in the phase %s after %s, the ways have the valid inputs %j', (phase, action, inputs, more) => {
+  const { ways = [] } = report(phase, action, more);
+  expect(ways.map(({ input }) => input)).toEqual(inputs);
+  for (const { kind, input } of ways)
+    expect(adoptionInput.refusal({ ...(kind === 'amend' && { action }), ...input })).toBeNull();
+});

@@ -51,7 +51,10 @@ test('the deadline for the instances counts from the start of an execution for t
 
 test('the setting adopt prevents the creation of an empty cluster, but not the start of an existing one', async () => {
   await record({ settings: { adopt: {} } });
-  await expect(readClusterRecord({})).rejects.toMatchObject(fault('PreflightFailed', 'start AdoptCluster'));
+  await expect(readClusterRecord({}).catch((error) => error.facts.ways)).resolves.toMatchObject([
+    { machine: 'AdoptCluster' },
+  ]);
+  await expect(readClusterRecord({})).rejects.toMatchObject(fault('PreflightFailed', 'has the setting adopt'));
   await record({ bootstrap: { createdAt: at(0), members: [] } });
   expect(await readClusterRecord({})).toMatchObject({ state: 'created' });
 });

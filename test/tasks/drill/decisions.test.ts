@@ -1,5 +1,7 @@
 /** The decisions of Drill. test/simulation/cases/health/drills.ts runs whole drills. */
+
 import { describe, expect, test } from '@jest/globals';
+import { formatFinding } from '#model/reports/findings.ts';
 import type { Description, WatchedDrill } from '../../../agent/protocol.ts';
 import { reportText } from '../../../infra/cli/drill/text.ts';
 import type { MemberSurvey } from '../../../tasks/cluster/decide/clusterFacts.ts';
@@ -45,7 +47,7 @@ describe('the input', () => {
 
 describe('the preflight', () => {
   const problemsOf = (facts: DrillFacts, failure: 'crash' | 'terminate' = 'crash') =>
-    Object.values(drillProblems(facts, failure)).flat();
+    Object.values(drillProblems(facts, failure)).flat().map(formatFinding);
 
   test('accepts a healthy cluster', () => expect(problemsOf(drillFacts())).toEqual([]));
 

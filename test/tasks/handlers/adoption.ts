@@ -191,7 +191,7 @@ export function adoptionTests(): void {
     await given({ adoption: { phase: 'finished', old }, settings: { legacyNames: { domain: 'example.org' } } });
     const { phase, next } = await run('reportAdoption', { request: { action: 'finish' } });
     expect(phase).toBe('finished');
-    expect(next).toContain('Keep the setting legacyNames as long as clients use the names below example.org.');
+    expect(next).toContain('Keep the setting legacyNames as long as clients use the DNS records below example.org.');
   });
 
   test.each([

@@ -56,7 +56,7 @@ export function planTests(): void {
 
   test.each(tasks)('%s refuses a cluster that is not created, and a lock in use', async (task) => {
     await created(running, { bootstrap: {} });
-    await fails(plan(task), 'PreflightFailed', `run ClusterBootstrap first; ${nameHolder(running)} has held`);
+    await fails(plan(task), 'PreflightFailed', `is not marked as created; ${nameHolder(running)} has held`);
   });
 
   test.each(tasks)('%s warns of expired client certificates, and plans also if it cannot read them', async (task) => {
@@ -168,7 +168,7 @@ export function planTests(): void {
   test('members move to a second region only after its network was checked', async () => {
     const add = { action: 'add', homeMembers: 2, secondMembers: 1 };
     await created();
-    await fails(plan('planRegionChange', add), 'PreflightFailed', 'the cluster record lacks the settings');
+    await fails(plan('planRegionChange', add), 'PreflightFailed', 'the DynamoDB table lacks the settings');
     await created({}, { settings: { hostedZone: { id: 'Z1' } } });
     refuse('ec2', 'DescribeSubnets');
     await fails(plan('planRegionChange', add), 'Refused');

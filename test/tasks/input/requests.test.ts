@@ -77,7 +77,7 @@ describe.each(Object.keys(inputs) as Machine[])('%s', (machine) => {
   });
 
   test('refuses other inputs with its example, and huge ones with a short message', () => {
-    for (const input of [null, 'all', []]) expectRefusal(machine, input, `Example input: ${JSON.stringify(example)}`);
+    for (const input of [null, 'all', []]) expectRefusal(machine, input, `example input: ${JSON.stringify(example)}`);
     for (const name of ['constructor', '__proto__'])
       expectRefusal(machine, { ...example, [name]: 1 }, `${name} is an unknown field`);
     expectRefusal(machine, { ...example, key: 'é'.repeat(100_000) }, 'bytes; allowed: at most 131072');
@@ -98,7 +98,7 @@ describe.each(Object.keys(inputs) as Machine[])('%s', (machine) => {
 });
 
 test.each<[Machine, object, string]>([
-  ['RollingUpgrade', { Comment: 'Insert your JSON here' }, 'to is missing; set it to the target release. Example'],
+  ['RollingUpgrade', { Comment: 'Insert your JSON here' }, 'to is missing; set it to the target release (example'],
   ['RollingUpgrade', JSON.parse('{"to": 3.10}'), 'Write it in quotes'],
   ['RollingUpgrade', { to: '3.6', pauseBetweenMembersSeconds: 86_401 }, 'from 0 to 86400'],
   ['RecoverCluster', { to: '2026-11-31T10:00:00Z' }, 'This day does not exist'],

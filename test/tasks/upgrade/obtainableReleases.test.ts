@@ -1,6 +1,8 @@
 /** A plan offers only releases that can be installed. */
+
 import { Readable } from 'node:stream';
 import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals';
+import { formatFinding } from '#model/reports/findings.ts';
 import { latestPatch } from '#model/versions/minors.ts';
 import type { Survey } from '../../../agent/protocol.ts';
 import type { UpgradeFacts } from '../../../tasks/upgrade/decide/upgradeFacts.ts';
@@ -37,7 +39,7 @@ async function plan(version: string, input: Partial<CheckedUpgrade>, survey: Par
   const cluster = partly<UpgradeFacts>({ surveys, groups: [], upgrade: null, bootstrap: null, lock: null, ...records });
   const request = partly<CheckedUpgrade>({ action: 'upgrade', strategy: 'inPlace', v2Keys: 'keep', ...input });
   const planned = planUpgrade(await addObtainableReleases(cluster, request), request, 'etcd');
-  if (planned.verdict === 'refused') return { refusal: planned.reasons.join() };
+  if (planned.verdict === 'refused') return { refusal: planned.reasons.map(formatFinding).join() };
   const { releases, warnings = [] } = planned.plan;
   return { sources: releases.map((release) => `${release.version} ${release.from}`), warnings: warnings.join() };
 }

@@ -3,7 +3,7 @@ import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from '@jest/globals';
-import { explainMissingReleases, type Obstacle } from '#model/versions/missingReleases.ts';
+import { type Obstacle, reportMissingReleases } from '#model/versions/missingReleases.ts';
 import { officialSha256, officialUrl } from '#model/versions/releases.ts';
 import { bucketKeys } from '../../../../agent/protocol.ts';
 import { newFolder } from '../../../folders.ts';
@@ -11,12 +11,10 @@ import { testIf } from '../../../jest/lifecycle.ts';
 
 const versions = ['3.1.20', '3.2.32'];
 const listCommands = (obstacle: Obstacle, missing = versions) =>
-  explainMissingReleases(
+  reportMissingReleases(
     missing.map((version) => ({ version, arch: 'amd64', obstacle, detail: '' })),
     'own',
-  )
-    .split('\n')
-    .filter((line) => line.includes('aws s3'));
+  ).ways?.map(({ command }) => command?.at(-1)) ?? [];
 
 /** A download has its URL as its content, and a bucket is a folder. */
 const fakes = `curl() { printf %s "$2" > "$(basename "$2")"; }; aws() { mkdir -p "$4" && cp "$3" "$4"; }`;

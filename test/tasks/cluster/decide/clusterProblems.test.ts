@@ -13,13 +13,14 @@ test.each([
   [160_000, ['the clock of i-1 is 20 s off: check its time synchronization (chronyd)']],
 ])('a slow answer is not a wrong clock: query from 100 s to 140 s, clock at %i ms', (clockMs, problems) => {
   const survey = { ...surveyOf('i-1', {}, { clockMs }), askedAtMs: 100_000, answeredAtMs: 140_000 };
-  expect(clockProblems(survey)).toEqual(problems);
+  expect(clockProblems(survey)).toEqual(problems.map((text) => ({ text, member: 'i-1' })));
 });
 
 test.each([
   [4_000, []],
   [3_999, ['i-1 is 1001 raft entries behind']],
-])('a member may lag behind by 1,000 raft entries: index %i of 5,000', (index, passing) => {
+])('a member may lag behind by 1,000 raft entries: index %i of 5,000', (index, texts) => {
+  const passing = texts.map((text) => ({ text, member: 'i-1' }));
   const surveys = names.map((name) => surveyOf(name, {}, { raftIndex: name === 'i-1' ? index : 5_000 }));
   expect(operationProblems(factsOf(surveys), 'upgraded')).toEqual({ lasting: [], passing });
 });

@@ -99,5 +99,5 @@ test.each<[string, boolean, MemberReport[]]>([
 
 test('a successor has to be in service', () => {
   const group = groupOf([instance('i-1'), instance('i-2'), instance('i-3', 'c', 'Pending')]);
-  expect(strengthProblems([group], reportsOf(names), true)).toEqual([expect.stringContaining('i-3')]);
+  expect(strengthProblems([group], reportsOf(names), true)).toMatchObject([{ member: 'i-3' }]);
 });

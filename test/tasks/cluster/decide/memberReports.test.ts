@@ -25,7 +25,7 @@ test.each([
 
 test('a member whose agent is not in the phase running is not healthy', () =>
   expect(healthProblems([reportWith({ phase: 'joining', reason: 'it is a learner' })])).toEqual([
-    expect.stringMatching(/^i-1 is .+: it is a learner$/),
+    { member: 'i-1', text: expect.stringMatching(/^i-1 is .+: it is a learner$/) },
   ]));
 
 test('a foreign member without a name is reported once, by its id', () => {

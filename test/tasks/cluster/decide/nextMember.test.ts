@@ -56,7 +56,10 @@ describe('the member of the last step', () => {
     const unhealthy = [surveyOf('i-1', { ...done, unwell: 'i-1 is slow' }), surveyOf('i-2'), surveyOf('i-3')];
     expect(chooseMember(unhealthy, upgrade, 'i-1')).toEqual({
       verdict: 'halted',
-      problems: ['i-1 is still not in the expected state after its upgrade', 'i-1 is slow'],
+      problems: ['i-1 is still not in the expected state after its upgrade', 'i-1 is slow'].map((text) => ({
+        text,
+        member: 'i-1',
+      })),
     });
     const undone = names.map((name) => surveyOf(name));
     expect(chooseMember(undone, upgrade, 'i-1')).toMatchObject({ verdict: 'halted' });
@@ -75,12 +78,15 @@ describe('the members', () => {
     const lost = ['i-1', 'i-2'].map((name) => surveyOf(name));
     expect(chooseMember(lost, upgrade)).toEqual({
       verdict: 'halted',
-      problems: ['the member i-3 has no instance in the Auto Scaling group'],
+      problems: [{ text: 'the member i-3 has no instance in the Auto Scaling group', member: 'i-3' }],
     });
     const replaced = [...lost, surveyOf('i-4', { unwell: 'i-4 waits' })];
     expect(chooseMember(replaced, upgrade)).toEqual({
       verdict: 'halted',
-      problems: ['the member i-3 has no instance in the Auto Scaling group', 'i-4 is not a member'],
+      problems: [
+        { text: 'the member i-3 has no instance in the Auto Scaling group', member: 'i-3' },
+        { text: 'i-4 is not a member', member: 'i-4' },
+      ],
     });
   });
 });

@@ -41,6 +41,7 @@ export const silentSurvey = (name: string): MemberSurvey => ({
 });
 
 export const factsOf = (surveys: readonly MemberSurvey[], changes: Partial<UpgradeFacts> = {}): UpgradeFacts => ({
+  cluster: 'etcd',
   bootstrap: partly<UpgradeFacts['bootstrap']>({ createdAt: '2026-01-01T00:00:00Z', etcdVersion: '3.5.36' }),
   lock: null,
   holderEnded: false,

@@ -13,14 +13,14 @@ function refusal(old: Properties, change: Properties, instances = [instance]) {
 }
 
 test.each<[Properties, Properties, RegExp]>([
-  [{}, { Architecture: 'arm64' }, /architecture from x86_64 to arm64.*switch the cluster off/],
-  [{}, { NatGateways: '0' }, /natGateways from 1 or more to 0.*switch the cluster off/],
+  [{}, { Architecture: 'arm64' }, /architecture from x86_64 to arm64.*scale the cluster to zero/],
+  [{}, { NatGateways: '0' }, /natGateways from 1 or more to 0.*scale the cluster to zero/],
   [{ NatGateways: '0' }, { NatGateways: '1' }, /natGateways from 0/],
   [{}, { Cidr: '10.9.0.0/16' }, /cidr from 10.4.0.0\/16 to 10.9.0.0\/16.*clone/],
   [{}, { ZoneCount: '2', Architecture: 'arm64' }, /zones from 3 to 2.*clone/],
   [{}, inVpc, /vpcId from a VPC of the stack to vpc-1/],
   [inVpc, { VpcId: '' }, /vpcId from vpc-1/],
-  [inVpc, { SubnetIds: 'b,c' }, /no longer contain a.*i-1.*RotateInstances/],
+  [inVpc, { SubnetIds: 'b,c' }, /no longer contain a.*i-1.*by a rotation/],
 ])('%j with %j is refused only while instances run', (old, change, reason) => {
   expect(refusal(old, change)).toMatch(reason);
   expect(refusal(old, change, [])).toBeNull();

@@ -47,7 +47,7 @@ describe('a move', () => {
     expect(chosen(spread, { home: five, away: [] })).toMatchObject({ move: { step: 'add', region: 'away' } });
     expect(chosen(spread, { home: five, away: [], unwell: ['i-3'] })).toEqual({
       verdict: 'halted',
-      problems: ['i-3 is ill'],
+      problems: [{ text: 'i-3 is ill', member: 'i-3' }],
     });
     expect(chosen(spread, { home: five, away: [], members: [] })).toMatchObject({ verdict: 'halted' });
   });
@@ -75,31 +75,33 @@ describe('a move', () => {
   test('removes a learner that is no longer wanted, healthy or not', () => {
     const joining = { home: five, away: ['i-9'], learners: ['i-9'], unwell: ['i-9'] };
     expect(chosen(gathered, joining)).toMatchObject({ move: { step: 'remove', region: 'away', old: 'i-9' } });
-    expect(chosen(gathered, { ...joining, unwell: ['i-9', 'i-2'] })).toMatchObject({ problems: ['i-2 is ill'] });
+    expect(chosen(gathered, { ...joining, unwell: ['i-9', 'i-2'] })).toMatchObject({
+      problems: [{ text: 'i-2 is ill', member: 'i-2' }],
+    });
   });
 
   test('removes an unhealthy member if its region shrinks and all others are healthy', () => {
     const unhealthy = { home: five, away: ['i-9'], unwell: ['i-4'] };
     expect(chosen(spread, unhealthy)).toMatchObject({ move: { step: 'remove', region: 'home', old: 'i-4' } });
-    expect(chosen(gathered, unhealthy)).toMatchObject({ problems: ['i-4 is ill'] });
+    expect(chosen(gathered, unhealthy)).toMatchObject({ problems: [{ text: 'i-4 is ill', member: 'i-4' }] });
     expect(chosen(gathered, { ...unhealthy, unwell: ['i-9'] })).toMatchObject({ move: { step: 'remove', old: 'i-9' } });
     expect(chosen(spread, { ...unhealthy, unwell: [] })).toMatchObject({ move: { step: 'remove', old: 'i-2' } });
   });
 
   test('reports the problem of the leaving member, which may be transient, and removes none with a silent agent', () => {
     const unhealthy = { home: five, away: ['i-9'], unwell: ['i-4'] };
-    expect(chosen(spread, unhealthy)).toMatchObject({ problems: ['i-4 is ill'] });
+    expect(chosen(spread, unhealthy)).toMatchObject({ problems: [{ text: 'i-4 is ill', member: 'i-4' }] });
     expect(chosen(spread, { ...unhealthy, unwell: [] })).toMatchObject({ problems: [] });
     expect(chosen(spread, { ...unhealthy, unwell: [], silent: ['i-4'] })).toMatchObject({
       verdict: 'halted',
-      problems: [expect.stringContaining('the agent of i-4 does not answer')],
+      problems: [{ member: 'i-4', text: expect.stringContaining('the agent of i-4 does not answer') }],
     });
   });
 
   test('halts if the agent of the member that is next to be removed does not answer', () => {
     expect(chosen(gathered, { home: five, away: ['i-9'], silent: ['i-9'] })).toEqual({
       verdict: 'halted',
-      problems: [expect.stringContaining('the agent of i-9 does not answer')],
+      problems: [{ member: 'i-9', text: expect.stringContaining('the agent of i-9 does not answer') }],
     });
   });
 

@@ -127,7 +127,9 @@ describe('the plan', () => {
   test('after a recovery has given up the remaining region, it completes that, and does not resume', () => {
     const record = changeRecord({ home, second: third, from: { home: 2, second: 0 }, to: { home: 1, second: 1 } });
     const facts = { record, groups: groupsOf('3+0+0').filter(({ region }) => region !== second) };
-    expect(decide('', { action: 'resume' }, facts)).toMatchObject({ reasons: [expect.stringContaining('abandon')] });
+    expect(decide('', { action: 'resume' }, facts)).toMatchObject({
+      reasons: [{ ways: [{ input: { action: 'abandon' } }] }],
+    });
     const givingUp = plan('', { ...leave(second, 5), giveUp: true }, { ...facts, givenUpMembers: [] });
     expect(buildBegunChange(record, givingUp, { execution: 'next', token: 2, now: 'now' })).toMatchObject({
       second,

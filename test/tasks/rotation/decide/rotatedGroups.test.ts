@@ -91,7 +91,15 @@ describe('two regions', () => {
       current: { old: 'i-4', known: ['i-4', 'i-5'], beganAt: now },
     });
     const groups = [{ ...home, minSize: 1 }, away];
-    const facts = { created: true, lock: null, holderEnded: false, groups, rotation, reports: reportsOf(names) };
+    const facts = {
+      cluster: 'etcd',
+      created: true,
+      lock: null,
+      holderEnded: false,
+      groups,
+      rotation,
+      reports: reportsOf(names),
+    };
     expect(listSettledInAllGroups(rotation, both)).toEqual(names);
     expect(preflightProblems(facts)).toEqual({ lasting: [], passing: [] });
     expect(buildRotationPlan(facts, request).steps.at(-2)).toContain('in home and restore the desired capacity 3');

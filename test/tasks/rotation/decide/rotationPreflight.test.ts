@@ -1,11 +1,13 @@
 import { describe, expect, test } from '@jest/globals';
 import type { LockRecord } from '#model/record/record.ts';
+import { formatFinding } from '#model/reports/findings.ts';
 import type { GroupState } from '../../../../tasks/aws/group.ts';
 import { type PreflightFacts, preflightProblems } from '../../../../tasks/rotation/decide/rotationPreflight.ts';
 import { groupOf, instance, recordOf, reportOf, reportsOf, whole } from './rotationFacts.ts';
 
 const names = ['i-1', 'i-2', 'i-3'];
 const fine: PreflightFacts = {
+  cluster: 'etcd',
   created: true,
   lock: null,
   holderEnded: false,
@@ -24,7 +26,7 @@ const held: LockRecord = {
 const inGroup = (changes: Partial<GroupState>) => ({ groups: [{ ...whole, ...changes }] });
 const problems = (changes: Partial<PreflightFacts>) => {
   const { lasting, passing } = preflightProblems({ ...fine, ...changes });
-  return [...lasting, ...passing].join('\n');
+  return [...lasting, ...passing].map(formatFinding).join('\n');
 };
 
 test('a healthy cluster without an operation has no problems', () => {

@@ -13,8 +13,9 @@ test.each<[string, NamedInstances, string[], string[]]>([
   ['a member, if all are rotated', { instances: 'all' }, ['i-2'], ['i-2']],
   ['the named member and another', { instances: ['i-2'] }, ['i-2', 'i-3'], ['i-2', 'i-3']],
   ['the named member, with an image on trial', { instances: ['i-2'], newImage: true }, ['i-2'], ['i-2']],
-])('what refuses a rotation with a sickness of %s', (_, request, sick, passing) => {
-  const facts = { created: true, lock: null, holderEnded: false, groups: [whole], rotation: null };
+])('what refuses a rotation with a sickness of %s', (_, request, sick, members) => {
+  const passing = members.map((member) => ({ text: member, member }));
+  const facts = { cluster: 'etcd', created: true, lock: null, holderEnded: false, groups: [whole], rotation: null };
   expect(preflightProblems({ ...facts, reports: reportsWith(sick) }, request)).toEqual({ lasting: [], passing });
 });
 

@@ -1,5 +1,7 @@
 /** What a rotation of the certificate authority would do, and when it is refused. */
+
 import { describe, expect, test } from '@jest/globals';
+import { formatFinding } from '#model/reports/findings.ts';
 import type { MemberSecurity } from '../../../../agent/protocol.ts';
 import type { AuthorityState } from '../../../../tasks/certificates/tasks.ts';
 import type { MemberSurvey } from '../../../../tasks/cluster/decide/clusterFacts.ts';
@@ -56,6 +58,10 @@ const planned = (wanted: number, trusted: readonly number[], steps: readonly str
   plan: { cluster: 'etcd', wanted, trusted, steps: steps.map((step) => expect.stringContaining(step)) },
 });
 const refused = (why: string) => ({ verdict: 'refused', why: expect.stringContaining(why) });
+const refusedWithWay = (text: string) => ({
+  verdict: 'refused',
+  why: { text: expect.stringContaining(text), ways: [{ machine: 'RotateCertificateAuthority' }] },
+});
 
 const trustsToo = 'generation 2 in addition to 1';
 const restart = 'if they do not trust both yet';
@@ -67,15 +73,27 @@ describe('a rotation', () => {
     ['begins', state([1], [1, 2]), members([1], 1), {}, planned(2, [1], [trustsToo, restart, signs, alone])],
     ['continues with members', state([1, 2], [1, 2]), members([1], 1), {}, planned(2, [1, 2], [restart, signs, alone])],
     ['continues once it signs', state([2, 1], [1, 2]), members([1, 2], 1), {}, planned(2, [2, 1], [restart, alone])],
-    ['ends with members', state([2], [1, 2]), members([1, 2], 2), {}, planned(2, [2], ['trust other authorities'])],
+    ['ends with members', state([2], [1, 2]), members([1, 2], 2), {}, planned(2, [2], ['trust other CAs'])],
     ['needs a key', state([1], [1]), members([1], 1), {}, refused('certificateAuthorityGeneration = 2 first')],
     ['is done', state([2], [1, 2]), members([2], 2), {}, refused('certificateAuthorityGeneration = 3 first')],
     ['has no CA yet', state([], [1, 2]), members([], 0), {}, refused('no certificate authority yet')],
     ['rolls back', state([2, 1], [1, 2]), members([1, 2], 2), back, planned(1, [2, 1], [restart, signs1, alone1])],
     ['rolls back early', state([1, 2], [1, 2]), members([1], 1), back, planned(1, [1, 2], [restart, alone1])],
-    ['cannot roll back', state([2], [1, 2]), members([1, 2], 2), back, refused('certificateAuthorityGeneration = 3')],
+    [
+      'cannot roll back',
+      state([2], [1, 2]),
+      members([1, 2], 2),
+      back,
+      refusedWithWay('certificateAuthorityGeneration = 3'),
+    ],
     ['has rolled back', state([1], [1, 2]), members([1], 1), back, refused('nothing to roll back')],
-    ['cannot roll back generation 1', state([1], [1]), members([1], 1), back, refused('a rollback to generation 0')],
+    [
+      'cannot roll back generation 1',
+      state([1], [1]),
+      members([1], 1),
+      back,
+      refusedWithWay('a rollback to generation 0'),
+    ],
   ])('%s', (_what, stands, seen, input, expected) => {
     expect(plan(stands, seen, input)).toMatchObject(expected);
   });
@@ -97,7 +115,7 @@ describe('a rotation', () => {
   test('lists where it would wait for clients, unless the request excludes that', () => {
     const stopsAt = (input: object) => {
       const result = plan(state([1], [1, 2], 2, 3), members([1], 1), input);
-      if (result.verdict === 'refused') throw new Error(result.why);
+      if (result.verdict === 'refused') throw new Error(formatFinding(result.why));
       expect(result.plan.clients).toMatchObject({
         withoutNewAuthority: { count: 2 },
         withOldCertificate: { count: 3 },
@@ -132,21 +150,27 @@ describe('the preflight', () => {
     const { lasting } = authorityProblems(
       factsOf([first, survey('i-2', { transport: 'both' }), survey('i-3', { transport: 'plain' })]),
     );
-    expect(lasting).toEqual([
-      'i-2 serves plain HTTP in addition to TLS: migrate the cluster to TLS first (MigrateToTls)',
-      'i-3 serves plain HTTP: migrate the cluster to TLS first (MigrateToTls)',
+    const ways = [{ machine: 'MigrateToTls', input: { to: 'tls' } }];
+    expect(lasting).toMatchObject([
+      { text: 'i-2 serves plain HTTP in addition to TLS', ways },
+      { text: 'i-3 serves plain HTTP', ways },
     ]);
   });
 
   test('does not report the transport of a member that does not respond', () => {
     const { lasting, passing } = authorityProblems(factsOf([silentSurvey('i-1'), ...members([1], 1).slice(1)]));
     expect(lasting).toEqual([]);
-    expect(passing).toContainEqual(expect.stringContaining('the agent of i-1 does not answer'));
+    expect(passing.map(formatFinding)).toContainEqual(expect.stringContaining('the agent of i-1 does not answer'));
   });
 
   test('also reports all other problems', () => {
     const { lasting, passing } = authorityProblems({ ...factsOf(members([1], 1).slice(1)), bootstrap: null });
-    expect(lasting).toEqual([expect.stringContaining('is not marked as created')]);
+    expect(lasting).toMatchObject([
+      {
+        text: expect.stringContaining('is not marked as created'),
+        ways: [{ machine: 'ClusterBootstrap', input: { cluster: 'etcd' } }],
+      },
+    ]);
     expect(passing.length).toBeGreaterThan(0);
   });
 });

@@ -1,6 +1,7 @@
 import { describe, expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
 import { type TransportMode, transports } from '#model/record/start.ts';
+import { formatFinding } from '#model/reports/findings.ts';
 import type { MemberSecurity } from '../../../../agent/protocol.ts';
 import type { ClusterFacts } from '../../../../tasks/cluster/decide/clusterFacts.ts';
 import { chooseMember } from '../../../../tasks/cluster/decide/nextMember.ts';
@@ -126,7 +127,7 @@ describe('the next member', () => {
     expect(chooseMember(serving('plain', 'plain', 'plain'), both, 'i-1')).toEqual({
       verdict: 'halted',
       problems: [
-        'i-1 is still not in the expected state after its reconfiguration',
+        { text: 'i-1 is still not in the expected state after its reconfiguration', member: 'i-1' },
         'its transport or its certificates differ from the requested ones',
       ],
     });
@@ -151,7 +152,7 @@ describe('a preflight', () => {
   const facts = (changes: Partial<ClusterFacts> = {}) => factsOf(serving('plain', 'plain', 'plain'), changes);
   const all = (changes: Partial<ClusterFacts>) => {
     const { lasting, passing } = migrationProblems(facts(changes));
-    return [...lasting, ...passing].join('; ');
+    return [...lasting, ...passing].map(formatFinding).join('; ');
   };
 
   test('accepts a healthy cluster', () => {
@@ -220,5 +221,7 @@ test.each<[TransportMode, boolean, boolean]>([
 ])('a migration to %s, with authentication enabled on one member: %s, is refused: %s', (to, authEnabled, refused) => {
   const surveys = [surveyed('i-1', {}, { authEnabled }), surveyed('i-2'), surveyed('i-3')];
   const { lasting } = migrationProblems(factsOf(surveys), to);
-  expect(lasting.some((problem) => problem.includes('agents authenticate with TLS: disable it first'))).toBe(refused);
+  expect(
+    lasting.some((problem) => formatFinding(problem).includes('agents authenticate with TLS: disable it first')),
+  ).toBe(refused);
 });

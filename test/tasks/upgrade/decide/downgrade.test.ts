@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { UpgradeRecord } from '#model/record/record.ts';
+import { formatFinding } from '#model/reports/findings.ts';
 import { latestPatch } from '#model/versions/minors.ts';
 import { plainHop } from '../../../../tasks/upgrade/decide/hop.ts';
 import type { UpgradeFacts } from '../../../../tasks/upgrade/decide/upgradeFacts.ts';
@@ -28,7 +29,7 @@ function running(versions: string, more: Partial<UpgradeFacts> = {}): UpgradeFac
 
 function planned(facts: UpgradeFacts, input: object): string {
   const result = planUpgrade(facts, upgradeInput.read(input), 'etcd');
-  if (result.verdict === 'refused') return result.reasons.join();
+  if (result.verdict === 'refused') return result.reasons.map(formatFinding).join();
   return `${result.plan.from}: ${result.plan.hops.map(({ kind, from, to }) => `${kind} ${from} ${to}`).join(', ')}`;
 }
 
@@ -38,7 +39,11 @@ test.each([
   [v36, '3.5.32', `${v36}: downgrade ${v36} 3.5.32`],
   [v36, '3.5.31', /^a downgrade from 3\.6 needs etcd 3\.5\.32 or a later 3\.5/],
   [`${v37} 3.6.0 ${v37}`, v35, /^a downgrade from 3\.7 needs etcd 3\.6\.11/],
-  [v36, '3.4.45', /does not support a downgrade from 3\.6 to 3\.4.* RecoverCluster with \{"to": TIME\}/],
+  [
+    v36,
+    '3.4.45',
+    /does not support a downgrade from 3\.6 to 3\.4.* RecoverCluster with \{"dryRun": true, "to": TIME\}/,
+  ],
 ])('from %s to %s: %s', (versions, to, expected) => expect(planned(running(versions), { to })).toMatch(expected));
 
 test('the flags must fit each release on the way, down and up', () => {
@@ -59,7 +64,7 @@ test('a downgrade is refused without a release in between, and with new instance
   expect(planned(running(v37, { releases: releases.slice(0, 3) }), { to: v35 })).toMatch(
     /^etcd 3\.6\.\d+ is not available/,
   );
-  expect(planned(running(v36), { to: v35, strategy: 'replace' })).toMatch(/must be "inPlace"/);
+  expect(planned(running(v36), { to: v35, strategy: 'replace' })).toMatch(/add \{"strategy": "inPlace"\}/);
 });
 
 test('a downgrade waits for the storage version, and leaves the v2 store alone', () =>
@@ -111,7 +116,11 @@ test.each([
   [v35, '3.6', `${v35}: minor ${v35} ${v36}`],
   [v36, 'latest', expect.stringMatching(`minor ${v36} ${v37}$`)],
   ['3.6.99', '3.6', '3.6.99: '],
-  [v36, '3.5', `"3.5" is etcd ${v35}, but a member runs ${v36}. To downgrade, name the release: "${v35}"`],
+  [
+    v36,
+    '3.5',
+    `"3.5" is etcd ${v35}, but a member runs ${v36}. To downgrade, add {"to": "${v35}"} to the input of a new execution`,
+  ],
   [`${v35} ${v36} ${v35}`, '3.5', expect.stringContaining('To downgrade')],
 ])('from %s, the target %s is no downgrade', (versions, to, expected) =>
   expect(planned(running(versions), { to })).toEqual(expected),

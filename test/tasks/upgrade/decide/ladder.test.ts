@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from '@jest/globals';
 import * as fc from 'fast-check';
+import { formatFinding, toFinding } from '#model/reports/findings.ts';
 import { getHopFacts, nextMinor, whyKnownBad } from '#model/versions/hops.ts';
 import { latestPatch, needsV2Flag, servesV2Api } from '#model/versions/minors.ts';
 import { compareVersions, type Minor, minors, parseMinor } from '#model/versions/versions.ts';
@@ -28,13 +29,13 @@ const three = (version: string) => [version, version, version];
 
 function hops(from: readonly string[], to: string, changes: Partial<LadderFacts> = {}) {
   const ladder = planLadder(facts(from, changes), to);
-  if (ladder.verdict === 'refused') throw new Error(ladder.reasons.join('; '));
+  if (ladder.verdict === 'refused') throw new Error(ladder.reasons.map(formatFinding).join('; '));
   return ladder.hops;
 }
 const path = (...args: Parameters<typeof hops>) => hops(...args).map(({ kind, to }) => `${kind} ${to}`);
 function refusal(from: readonly string[], to: string, changes: Partial<LadderFacts> = {}): string {
   const ladder = planLadder(facts(from, changes), to);
-  return ladder.verdict === 'refused' ? ladder.reasons.join('; ') : 'planned';
+  return ladder.verdict === 'refused' ? ladder.reasons.map(formatFinding).join('; ') : 'planned';
 }
 
 /**
@@ -213,7 +214,7 @@ describe('the upgrade path', () => {
       (from, to, auth, covered) => {
         const ladder = planLadder(facts(from, { authEnabled: auth, snapshotsCover: covered, bornAt: '2.0.5' }), to);
         if (ladder.verdict === 'refused') {
-          expect(ladder.reasons.every((reason) => reason.length > 20)).toBe(true);
+          expect(ladder.reasons.every((reason) => toFinding(reason).text.length > 20)).toBe(true);
           return;
         }
         const lowest = [...from].sort(compareVersions)[0] ?? '';

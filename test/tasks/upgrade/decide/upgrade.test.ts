@@ -1,5 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import type { UpgradeRecord } from '#model/record/record.ts';
+import { formatFinding } from '#model/reports/findings.ts';
 import { chooseJoinStart, planAdmission } from '../../../../tasks/upgrade/decide/admission.ts';
 import { type UpgradeFacts, upgradeProblems } from '../../../../tasks/upgrade/decide/upgradeFacts.ts';
 import { chooseBackupMembers, planAbandonment, planUpgrade } from '../../../../tasks/upgrade/decide/upgradePlan.ts';
@@ -55,7 +56,7 @@ const heldLock = { cluster: 'etcd', item: 'lock', token: 7, holder: 'first', pur
 describe('the preflight', () => {
   const problems = (changes: Partial<UpgradeFacts>) => {
     const { lasting, passing } = upgradeProblems(facts(changes), { strategy: 'inPlace', action: 'upgrade' });
-    return [...lasting, ...passing];
+    return [...lasting, ...passing].map(formatFinding);
   };
 
   test('accepts a healthy cluster', () => expect(problems({})).toEqual([]));
@@ -70,7 +71,9 @@ describe('the preflight', () => {
   test.each(['inPlace', 'replace'] as const)('refuses once while a member holds different data (%s)', (strategy) => {
     const surveys = [surveyOf('i-1', { odd: ['i-2'] }), ...names.slice(1).map((name) => surveyOf(name))];
     const { lasting } = upgradeProblems(facts({ surveys }), { strategy, action: 'upgrade' });
-    expect(lasting).toEqual([expect.stringContaining('the data of i-2 differs from that of other members')]);
+    expect(lasting).toEqual([
+      { member: 'i-2', text: expect.stringContaining('the data of i-2 differs from that of other members') },
+    ]);
     const resumed = upgradeProblems(facts({ surveys, holderEnded: true }), { strategy, action: 'resume' });
     expect(resumed.lasting).toEqual([]);
   });
@@ -149,13 +152,23 @@ describe('the preflight', () => {
     expect(upgradeProblems(facts({ lock: { ...heldLock, takenAt: 'now' } }), back).lasting).toHaveLength(1);
   });
 
-  const rotation = (more: object) => partly<UpgradeFacts['rotation']>({ reason: 'r', beganAt: 'then', ...more });
-  const ofUpgrade = rotation({ reason: 'upgrade of 2026-01-01T00:00:00Z to etcd 3.6.17' });
+  const rotation = (more: object, machine = 'RotateInstances') =>
+    partly<UpgradeFacts['rotation']>({
+      execution: `execution:etcd-etcd-${machine}:first`,
+      beganAt: '2026-01-01T00:01:00Z',
+      ...more,
+    });
+  const ofUpgrade = rotation({}, 'RollingUpgrade');
   test.each<[string, Partial<UpgradeFacts>, number]>([
     ['has restored its group', { rotation: rotation({ restoredAt: 'now' }) }, 0],
     ['belongs to the halted upgrade', { rotation: ofUpgrade, upgrade: halted }, 0],
     ['belongs to an ended upgrade', { rotation: ofUpgrade, upgrade: { ...halted, endedAt: 'now' } }, 1],
-    ['has another reason', { rotation: rotation({}), upgrade: halted }, 1],
+    ['is of another machine', { rotation: rotation({}), upgrade: halted }, 1],
+    [
+      'is of an earlier upgrade',
+      { rotation: rotation({ beganAt: '2025-12-31T00:00:00Z' }, 'RollingUpgrade'), upgrade: halted },
+      1,
+    ],
     ['has no upgrade', { rotation: ofUpgrade }, 1],
   ])('reports an unfinished rotation of another operation: it %s', (_what, changes, count) =>
     expect(problems(changes)).toEqual(Array(count).fill(expect.stringContaining('has not restored the Auto Scaling'))),
@@ -312,7 +325,7 @@ describe('the plan', () => {
   test('does not resume a record that ended before the lock was taken', () => {
     const ended = { ...halted, endedAt: 'then' };
     expect(planned({ upgrade: ended, lock: { ...heldLock, token: 8 } }, { action: 'resume' })).toMatchObject({
-      reasons: [expect.stringContaining('first holds the lock but recorded no upgrade')],
+      reasons: [{ text: expect.stringContaining('first holds the lock but recorded no upgrade') }],
     });
     // The lock belongs to the ended upgrade, so that only its release remains.
     expect(planned({ upgrade: ended, lock: heldLock }, { action: 'resume' })).toMatchObject({ plan: { hops: [] } });
@@ -324,7 +337,10 @@ describe('the plan', () => {
     ['rollBack', { upgrade: halted }, 'no halted upgrade to roll back'],
     ['rollBack', { upgrade: betweenHops, lock: heldLock }, 'has no unfinished hop'],
   ])('refuses the action %s if there is nothing to do (%#)', (action, changes, reason) =>
-    expect(planned(changes, { action })).toEqual({ verdict: 'refused', reasons: [expect.stringContaining(reason)] }),
+    expect(planned(changes, { action })).toMatchObject({
+      verdict: 'refused',
+      reasons: [{ text: expect.stringContaining(reason) }],
+    }),
   );
 
   test('confirms an unfinished hop without a raft snapshot if the members have the default snapshot count', () => {
@@ -373,7 +389,7 @@ describe('the plan', () => {
     const ended = { upgrade: { ...halted, endedAt: 'then' }, lock: heldLock };
     expect(planAbandonment(ended, 'etcd')).toMatchObject({ plan: { resumedFrom: null } });
     expect(planAbandonment({ upgrade: halted, lock: null }, 'etcd')).toMatchObject({
-      reasons: [expect.stringContaining('no halted upgrade to abandon')],
+      reasons: [{ text: expect.stringContaining('no halted upgrade to abandon'), ways: [{ asks: { to: 'X.Y.Z' } }] }],
     });
   });
 

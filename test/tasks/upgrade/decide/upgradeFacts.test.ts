@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals';
 import type { UpgradeRecord } from '#model/record/record.ts';
+import { formatFinding } from '#model/reports/findings.ts';
 import { latestPatch } from '#model/versions/minors.ts';
 import { buildLadderFacts, type Release, upgradeProblems } from '../../../../tasks/upgrade/decide/upgradeFacts.ts';
 import { factsOf, names, silentSurvey, surveyOf } from '../../cluster/decide/surveys.ts';
@@ -69,7 +70,9 @@ test.each([
   const members = names.map((name, index) => surveyOf(name, { version: versions[index] ?? '' }));
   for (const { survey } of members) Object.assign(survey?.description.member ?? {}, { clusterVersion });
   const { passing } = upgradeProblems(factsOf(members), { strategy: 'inPlace', action: 'upgrade' });
-  expect(passing.filter((problem) => problem.includes('reports the cluster version'))).toHaveLength(count);
+  expect(passing.filter((problem) => formatFinding(problem).includes('reports the cluster version'))).toHaveLength(
+    count,
+  );
 });
 
 test.each(['upgrade', 'resume', 'rollBack'] as const)(
@@ -77,6 +80,10 @@ test.each(['upgrade', 'resume', 'rollBack'] as const)(
   (action) => {
     const facts = factsOf([]);
     const groups = facts.groups.map((group) => ({ ...group, desiredCapacity: 0, instances: [] }));
-    expect(upgradeProblems({ ...facts, groups }, { action, strategy: 'inPlace' }).lasting.join()).toContain('capacity');
+    expect(
+      upgradeProblems({ ...facts, groups }, { action, strategy: 'inPlace' })
+        .lasting.map(formatFinding)
+        .join(),
+    ).toContain('capacity');
   },
 );

@@ -1,6 +1,7 @@
 /** What a plan says about clients, and about the options of a halted upgrade. */
 
 import { expect, test } from '@jest/globals';
+import { formatWays } from '#model/reports/wayOut.ts';
 import { latestPatch } from '#model/versions/minors.ts';
 import { warnOfWaitingPatch } from '../../../../tasks/maintenance/decide/facts.ts';
 import type { Planned } from '../../../../tasks/upgrade/decide/upgradePlan.ts';
@@ -19,7 +20,7 @@ function plan(version: string, input: object, survey: object = {}, more: object 
 
 function readWarnings(planned: Planned): string {
   if (planned.verdict === 'refused') throw new Error(planned.reasons.join());
-  return (planned.plan.warnings ?? []).join('\n');
+  return [...(planned.plan.warnings ?? []), formatWays(planned.plan.ways ?? [])].join('\n').trim();
 }
 
 test.each<[string, string, boolean | null, string[]]>([
@@ -48,7 +49,9 @@ test('only an upgrade by replacement warns of the time in which 2 + 1 depends on
 
 test('a window names a newer patch that still waits, and its day', () => {
   const releases = { '3.6.9': '2026-03-20T00:00:00Z', '3.6.10': '2026-04-01T00:00:00Z' };
-  expect(warnOfWaitingPatch('3.6.9', releases)).toEqual([expect.stringMatching(/3\.6\.10.*2026-04-15/)]);
+  expect(warnOfWaitingPatch('3.6.9', releases)).toMatchObject([
+    { text: expect.stringMatching(/3\.6\.10.*2026-04-15/), ways: [{ input: { to: '3.6.10' } }] },
+  ]);
   expect(warnOfWaitingPatch('3.6.10', releases)).toEqual([]);
 });
 
@@ -84,7 +87,9 @@ test('a resumption that asks to keep the v2 keys deletes none', () => {
 
 test('members that are marked as removed prevent only the hop to 3.6, and unread marks are a warning', () => {
   const marked = { markedAsRemoved: ['i-2'] };
-  expect(plan('3.5.31', { to: '3.6.17' }, marked)).toMatchObject({ reasons: [expect.stringContaining('i-2')] });
+  expect(plan('3.5.31', { to: '3.6.17' }, marked)).toMatchObject({
+    reasons: [{ text: expect.stringContaining('i-2'), ways: [{ machine: 'RotateInstances' }] }],
+  });
   expect(plan('3.5.31', { to: '3.5.36' }, marked).verdict).toBe('planned');
   expect(readWarnings(plan('3.5.31', { to: '3.6.17' }, { marksProblem: 'EIO' }))).toContain('EIO');
 });
