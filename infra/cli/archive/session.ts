@@ -10,7 +10,6 @@ import { type ClusterLocation, clusterOptions } from '../shared/clusterLocation.
 import { onInterruption } from '../shared/exit.ts';
 import { refusal } from '../shared/options.ts';
 import { output, withCluster } from '../shared/outputs.ts';
-import { isForPerson } from '../shared/terminal.ts';
 import { bytesText } from '../shared/text.ts';
 import { openBucket } from './bucket.ts';
 import { timeText } from './text.ts';
@@ -42,9 +41,9 @@ export function readKey(option: string, typed: string, isHex = false): string {
   return (isHex ? Buffer.from(readOption(option, hexDigits, typed), 'hex') : Buffer.from(typed)).toString('latin1');
 }
 
-/** A person gets no gap for the time before the archive. Scripts get the period that they have asked for. */
+/** The time before the archive is no gap. Only JSON has the whole period that was requested. */
 export async function fitPeriod({ bucket }: Session, period: Period, json: boolean | undefined): Promise<Period> {
-  return isForPerson(json) ? narrowToArchive(bucket, await listBackups(bucket), period) : period;
+  return json ? period : narrowToArchive(bucket, await listBackups(bucket), period);
 }
 
 /** Each note is printed. Only one that makes the other output wrong is a failure. */
@@ -73,7 +72,7 @@ export interface Session extends Source {
 function describeStep(step: Step): string {
   if (step.kind === 'list') return 'Listing the archive';
   if (step.kind === 'backup') return `Reading the backup of ${timeText(step.atMs)} (${bytesText(step.bytes)})`;
-  return `Reading the log: ${step.percent} %, at ${timeText(step.atMs)}`;
+  return `Reading the WAL: ${step.percent} %, at ${timeText(step.atMs)}`;
 }
 
 export function withArchive(location: ClusterLocation, work: (session: Session) => Promise<number>): Promise<number> {

@@ -20,9 +20,9 @@ export const periodJson = ({ fromMs, toMs }: Period) => ({ from: isoText(fromMs)
 export const sizeText = (bytes: number) => (bytes < 10_240 ? `${Math.round(bytes)} B` : bytesText(bytes));
 
 const noteTexts: ForEachDoubt<string> = {
-  gap: 'Gap %: the archive has no log',
+  gap: 'Gap %: the archive has no WAL',
   restored: 'Gap %: the cluster was restored, which can undo earlier changes and end leases',
-  end: 'No log %: clients wrote nothing, or their writes are not archived yet',
+  end: 'No WAL %: clients wrote nothing, or their writes are not archived yet',
   untimed: 'No exact times %: clients wrote while no agent noted the time',
   attempted: 'Unknown outcomes %: requests count as attempted, and ends of leases are missing',
   diverged: 'The outcomes % can be wrong',

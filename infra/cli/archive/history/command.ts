@@ -7,7 +7,6 @@ import type { Note, Period, Stretch } from '../../../../tasks/recovery/history/l
 import { type ClusterLocation, clusterUsage, locationOf } from '../../shared/clusterLocation.ts';
 import { type Invocation, printing, say } from '../../shared/invocation.ts';
 import { argumentsOf, commandLine, refusal } from '../../shared/options.ts';
-import { isForPerson } from '../../shared/terminal.ts';
 import {
   archiveOptions,
   chooseExitCode,
@@ -18,7 +17,7 @@ import {
   withArchive,
 } from '../session.ts';
 import { createBursts } from './bursts.ts';
-import { type Format, jsonFormat, terminalFormat, textFormat } from './formats.ts';
+import { type Format, jsonFormat, textFormat } from './formats.ts';
 import { createPrefixSearch, type PrefixSearch } from './nearPrefix.ts';
 import { reportRecentDeletions } from './recentDeletions.ts';
 import { canNameClient, canUndoBursts, describeBurstUndo, prepareUndo, type Undo, writeBurstUndo } from './undo.ts';
@@ -36,13 +35,21 @@ Reads only the archive, which has no reads of clients. "attempted" means that th
   --since, --until  the same as --from and --to
   --values          also prints the values, which can be secrets
   --failed          also lists requests that etcd refused, or whose comparison failed
+  --all-keys        lists every key of a large deletion, as --json does, instead of the first ten
   --hex             the key is in hex, for bytes that cannot be typed
 
 ${clusterUsage}
 `;
 
 const flag = { type: 'boolean' } as const;
-const options = { ...archiveOptions, prefix: flag, values: flag, failed: flag, key: { type: 'string' } } as const;
+const options = {
+  ...archiveOptions,
+  prefix: flag,
+  values: flag,
+  failed: flag,
+  'all-keys': flag,
+  key: { type: 'string' },
+} as const;
 
 export function parse(args: readonly string[]): Invocation {
   // Accepts the spellings of both etcdctl (KEY --prefix) and restore (--key KEY, --prefix=PREFIX).
@@ -67,8 +74,9 @@ export function parse(args: readonly string[]): Invocation {
   };
   async function run(session: Session): Promise<number> {
     const period = await fitPeriod(session, asked, values.json);
-    const format = values.json ? jsonFormat : isForPerson() ? terminalFormat : textFormat;
-    return printHistory(session, { ...request, period, format: format(period, values.values === true) });
+    const withValues = values.values === true;
+    const format = values.json ? jsonFormat(period, withValues) : textFormat(period, withValues, values['all-keys']);
+    return printHistory(session, { ...request, period, format });
   }
   return { run: () => withArchive(location, run) };
 }
@@ -82,7 +90,7 @@ interface Request {
   readonly format: Format;
 }
 
-/** On a terminal, further deletions of single keys in a burst have only the command of the burst. */
+/** In the text, further deletions of single keys in a burst have only the command of the burst. */
 const mostOwnCommands = 5;
 
 async function printHistory(
@@ -102,7 +110,7 @@ async function printHistory(
     if (text !== '') session.write(text);
     text = '';
   }
-  /** Scripts get these commands on standard error, beside the command of each deletion. */
+  /** With JSON, these commands are on standard error, beside the command of each deletion. */
   function endBursts(nowMs: number): void {
     for (const burst of bursts?.takeEnded(nowMs) ?? []) {
       if (!canNameClient(burst.client)) continue;
@@ -144,7 +152,10 @@ async function printHistory(
       text += format.change(change, when, undo);
       if (text.length > 65_536) flush();
     },
-    note(note) {
+    note(found) {
+      // The replay begins at a backup before the period, and a gap can last beyond its end.
+      if (found.toMs <= period.fromMs || found.fromMs >= period.toMs) return;
+      const note = { ...found, fromMs: Math.max(found.fromMs, period.fromMs), toMs: Math.min(found.toMs, period.toMs) };
       notes.push(note);
       text += format.note(note);
     },

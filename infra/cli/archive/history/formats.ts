@@ -28,7 +28,7 @@ export interface Format {
   /** @param undo the same object for all keys of one deletion; null if there is no command */
   change(change: Change, when: Period, undo: Undo | null): string;
   note(note: Note): string;
-  /** Only for a person, who gets no command for each deletion of a long burst. */
+  /** Only for the text, which has no command for each deletion of a long burst. */
   describeBurst?(undo: BurstUndo): string;
   /** @param hidden number of failed requests that were left out */
   end(notes: readonly Note[], hidden: number): string;
@@ -143,54 +143,38 @@ function commandLines({ undo: { undo, undoAll, read }, change }: Pending): strin
   return commands.map(([label, command]) => (command === undefined ? '' : `  ${label}: ${command}\n`)).join('');
 }
 
-export function textFormat(period: Period, withValues: boolean): Format {
-  const { describeBurst: _, ...format } = linesFormat(withValues, (count, failed) =>
-    [
-      `\n${count === 0 ? 'Nothing' : count} found ${periodText(period)}. --from looks further back.`,
-      ...failed,
-      '',
-    ].join('\n'),
-  );
-  return format;
-}
-
 /** The archive of a new cluster has its first backup within this time. */
 const firstBackupMs = 60_000;
+const mostKeysOfDeletion = 10;
 
-export function terminalFormat(period: Period, withValues: boolean): Format {
-  const earlier = period.beginsWithArchive ? beginningLines(period) : ['--from looks further back.'];
-  const remarks: string[] = [];
-  let hasChanges = false;
-  const format = linesFormat(withValues, (count, failed) =>
-    outcomeText({
-      details: [...earlier, ...remarks, ...failed],
-      result: `Found ${count === 0 ? 'no change' : countText(count, 'change')} ${periodText(period)}.`,
-    }),
-  );
-  const reassurance = '   This does not affect the changes at other times, or their undo commands.\n';
+/** Counts the keys of a large deletion, and summarizes those after the first ones. */
+function createDeletionSummary(mostKeys: number) {
+  let deletion: { readonly change: Change; readonly when: Period; readonly keys: number } | null = null;
   return {
-    ...format,
-    begin: () => '\n',
-    change(...details) {
-      hasChanges = true;
-      return format.change(...details);
+    /** Returns whether the change is only counted. */
+    hides(change: Change, when: Period): boolean {
+      if (change.revision === null || change.outcome !== 'applied' || change.write?.kind === 'put') return false;
+      deletion = { change, when, keys: (deletion?.keys ?? 0) + 1 };
+      return deletion.keys > mostKeys;
     },
-    note(note) {
-      if (note.kind !== 'attempted') return format.note(note);
-      const isBeginning = period.beginsWithArchive && note.toMs - period.fromMs < firstBackupMs;
-      // The note follows the requests that it concerns.
-      if (hasChanges || !isBeginning) return format.note(note) + reassurance;
-      remarks.push(`Ends of leases are known from ${timeText(note.toMs)} on.`);
-      return '';
+    /** Returns the line for the deletion, unless the next change is of the same request. */
+    end(next?: Change): string {
+      if (deletion === null || deletion.change.revision === next?.revision) return '';
+      const { change, when, keys } = deletion;
+      deletion = null;
+      if (keys <= mostKeys) return '';
+      const rest = `and ${countText(keys - mostKeys, 'more key')}, up to ${quote(change.key)}  (revision ${change.revision}; --all-keys lists them)`;
+      return rowText(timeText(when.toMs), clientText(change.client), change.kind, rest);
     },
   };
 }
 
-/** @param ending gets the number of changes, and the line about failed requests if there are any */
-function linesFormat(withValues: boolean, ending: (count: number, failed: readonly string[]) => string): Format {
+export function textFormat(period: Period, withValues: boolean, withAllKeys = false): Format {
   let count = 0;
   let pending: Pending | null = null;
   const repeated = createUndoList();
+  const summary = createDeletionSummary(withAllKeys ? Number.POSITIVE_INFINITY : mostKeysOfDeletion);
+  const remarks = [...(period.beginsWithArchive ? beginningLines(period) : ['--from looks further back.'])];
   function flushCommands(): string {
     if (pending === null) return '';
     const { undo, change, when, keys } = pending;
@@ -200,27 +184,39 @@ function linesFormat(withValues: boolean, ending: (count: number, failed: readon
     repeated.add({ atMs: when.toMs, keys, what, command: undo.undo, commandForAll: undo.undoAll });
     return lines;
   }
+  const flush = () => summary.end() + flushCommands();
   return {
-    begin: () => '',
+    begin: () => '\n',
     change(change, when, undo) {
-      const head =
-        count++ === 0 ? rowText('time', 'client', 'kind', 'key') : isOf(pending, change, undo) ? '' : flushCommands();
+      const before = summary.end(change) + (isOf(pending, change, undo) ? '' : flushCommands());
+      const head = count++ === 0 ? rowText('time', 'client', 'kind', 'key') : before;
       const value = withValues ? readValue(change) : undefined;
       if (undo !== null) {
         pending ??= { undo, change, when, keys: 0 };
         pending.keys++;
       }
+      if (summary.hides(change, when)) return head;
       return head + changeText(change, when) + (value === undefined ? '' : `  value: ${quote(value)}\n`);
     },
     describeBurst(burst) {
-      const before = flushCommands();
+      const before = flush();
       repeated.add({ ...burst, atMs: burst.toMs, what: `all ${burst.what}` });
       return `${before}  ${describeBurstUndo(burst)}\n`;
     },
-    note: (note) => `${flushCommands()}-- ${noteText(note)}\n`,
+    note(note) {
+      const line = `${flush()}-- ${noteText(note)}\n`;
+      if (note.kind !== 'attempted') return line;
+      const isBeginning = period.beginsWithArchive && note.toMs - period.fromMs < firstBackupMs;
+      // The note follows the requests that it concerns.
+      if (count > 0 || !isBeginning)
+        return `${line}   This does not affect the changes at other times, or their undo commands.\n`;
+      remarks.push(`Ends of leases are known from ${timeText(note.toMs)} on.`);
+      return '';
+    },
     end(_, hidden) {
-      const failed = hidden === 0 ? [] : [`Failed requests: ${hidden}. --failed shows them.`];
-      return flushCommands() + repeated.format() + ending(count, failed);
+      const details = [...remarks, ...(hidden === 0 ? [] : [`Failed requests: ${hidden}. --failed shows them.`])];
+      const result = `Found ${count === 0 ? 'no change' : countText(count, 'change')} ${periodText(period)}.`;
+      return flush() + repeated.format() + outcomeText({ details, result });
     },
   };
 }

@@ -7,7 +7,6 @@ import { outcomeText } from '../../shared/form.ts';
 import { type Invocation, printing, say } from '../../shared/invocation.ts';
 import { commandLine, refusal, valuesOf } from '../../shared/options.ts';
 import { checkWritable, save } from '../../shared/outputFile.ts';
-import { isForPerson } from '../../shared/terminal.ts';
 import {
   archiveOptions,
   chooseExitCode,
@@ -88,11 +87,8 @@ export function parse(args: readonly string[]): Invocation {
   return { run: () => withArchive(location, printTop) };
 }
 
-function sectionsText(sections: readonly Section[]): string {
-  return `${isForPerson() ? '\n' : ''}${sections.map(sectionText).join('\n')}`;
-}
+const sectionsText = (sections: readonly Section[]): string => `\n${sections.map(sectionText).join('\n')}`;
 
-/** Only a person gets a last line with the result. */
 function resultText(sections: readonly Section[], json: boolean | undefined): string {
-  return isForPerson(json) ? outcomeText({ result: sections.at(-1)?.result ?? '' }) : '';
+  return json ? '' : outcomeText({ result: sections.at(-1)?.result ?? '' });
 }

@@ -23,7 +23,7 @@ export interface Section {
   /** The first row of each table has the headings. */
   readonly tables: readonly (readonly (readonly string[])[])[];
   readonly remarks: readonly string[];
-  /** The last line on a terminal. */
+  /** The last line. */
   readonly result: string;
 }
 
@@ -74,7 +74,7 @@ export function trafficSection({ period, total, prefixes, clients, notes }: Traf
       'attempted: the outcome is unknown, as always with the v2 API. Both branches of a transaction count.',
     total.counts.failed > 0 && 'failed: etcd refused the request, or its comparison failed.',
     total.clients.has('') && '(no name): plain HTTP, the JSON gateway, the v2 API, or a certificate without a name.',
-    'Reads are not in the log.',
+    'Reads are not in the WAL.',
   ].filter((remark) => remark !== false);
   const [largest] = prefixes;
   if (clients.length === 0 || largest === undefined)

@@ -191,7 +191,7 @@ test('keys and names stay text in the terminal, in a shell, in JSON and in the p
   expect(stdout + top.stdout + page).not.toMatch(/(?!\n)\p{C}|secret/u);
 });
 
-test('a burst of deletions has a command on a terminal, and a script gets it on standard error', async () => {
+test('a burst of deletions has a command, which is on standard error with --json', async () => {
   const words = ['history', '--prefix=', ...during(2, 3)];
   const shown = (await startOnTerminal([...words, '--data', aws.folder]).ended).text;
   const commands = [...shown.matchAll(/undo[^:\n]*: (.*)/g)].map(([, command = '']) => command);
@@ -199,7 +199,7 @@ test('a burst of deletions has a command on a terminal, and a script gets it on 
   expect(await pasted(commands.at(-1) ?? '')).toMatchObject({ prefix: '', ...period, put: true });
   // One of a few deletions may have been on purpose, so each has its own command too.
   expect(commands).toHaveLength(4);
-  const { stdout, stderr } = await run(...words);
+  const { stdout, stderr } = await run(...words, '--json');
   expect([stdout.includes('--deleted-since'), stderr.includes(commands.at(-1) ?? '-')]).toEqual([false, true]);
 });
 
@@ -232,18 +232,19 @@ test('top --size tells the current keys from their history', async () => {
 
 test('a replay that contradicts the revisions of etcd fails the command', async () => {
   const { code, stdout } = await run('top', ...during(31, 90));
-  expect(stdout).toMatch(/can be wrong.*\nNo log from 2026-01-01T00:01:10Z/);
+  expect(stdout).toMatch(/can be wrong.*\nNo WAL from 2026-01-01T00:01:10Z/);
   expect(code).toBe(1);
 });
 
-test('on a terminal, the time before the archive is no gap, and a later gap stays one', async () => {
+test('in the text, the time before the archive is no gap, and a later gap stays one', async () => {
   const words = ['history', '--prefix', '/app/', ...during(-86_400, 31)];
   const changesIn = (text: string) => text.match(/^2026-\S+ .*\S/gm);
   const piped = (await run(...words)).stdout;
   const shown = (await startOnTerminal([...words, '--data', aws.folder]).ended).text.replaceAll('\r\u001b[K', '\n');
-  expect(piped).toContain('Gap from 2025-12-31T00:00:00Z');
-  expect(shown).not.toContain('Gap from 2025');
-  expect(shown).toContain('Gap from 2026-01-01T00:00:03Z');
+  for (const text of [piped, shown]) {
+    expect(text).not.toContain('Gap from 2025');
+    expect(text).toContain('Gap from 2026-01-01T00:00:03Z');
+  }
   expect(changesIn(shown)).toEqual(changesIn(piped));
 });
 

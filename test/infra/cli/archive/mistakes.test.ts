@@ -2,7 +2,7 @@
 import { beforeAll, expect, test } from '@jest/globals';
 import { field } from '#storage/protobuf/wire.ts';
 import { recordKinds } from '#storage/wal/records.ts';
-import { terminalFormat } from '../../../../infra/cli/archive/history/formats.ts';
+import { textFormat } from '../../../../infra/cli/archive/history/formats.ts';
 import { startCommand } from '../../../cluster/support/commands.ts';
 import { localAwsFor } from '../../local/aws/localAwsFor.ts';
 import { encoded } from './namedEtcd.ts';
@@ -37,9 +37,19 @@ test.each(['history --prefix /shop/', 'top'])('%s takes the period as logs does'
   expect(stderr).not.toContain('Warning');
 });
 
-test('on a terminal, a history does not open with the seconds before the first backup', () => {
-  const format = terminalFormat({ fromMs: 0, toMs: 3_600_000, beginsWithArchive: true }, false);
+test('a history does not open with the seconds before the first backup', () => {
+  const format = textFormat({ fromMs: 0, toMs: 3_600_000, beginsWithArchive: true }, false);
   expect(format.note({ kind: 'attempted', fromMs: 1, toMs: 9_000 })).toBe('');
   expect(format.note({ kind: 'attempted', fromMs: 600_000, toMs: 609_000 })).toContain('Unknown outcomes');
   expect(format.end([], 0)).toMatch(/leases.*00:00:09Z/);
+});
+
+test('a history warns only of the gaps in its period', async () => {
+  // The archive begins an hour after the end of this period.
+  const { from, to, notes } = JSON.parse((await run('history /shop/apples --since 6h --until 4h')).stdout);
+  expect(notes).toMatchObject([{ kind: 'gap', from, to }]);
+  const words = ['infra/cli/main.ts', 'history', '/shop/apples', '--data', aws.folder];
+  const { stdout } = await startCommand(process.execPath, words).ended;
+  expect(stdout).toContain('The archive begins at');
+  expect(stdout).not.toContain('Gap');
 });

@@ -4,7 +4,7 @@ import { expect, test } from '@jest/globals';
 import { archivedBackupKey } from '#model/formats/archive.ts';
 import type { Change } from '#storage/apply/apply.ts';
 import { prefixRange, requestedRange } from '#storage/apply/requests.ts';
-import { textFormat } from '../../../../infra/cli/archive/history/formats.ts';
+import { jsonFormat, textFormat } from '../../../../infra/cli/archive/history/formats.ts';
 import { prepareUndo } from '../../../../infra/cli/archive/history/undo.ts';
 import type { Bucket } from '../../../../tasks/recovery/history/bucket.ts';
 import type { Stretch } from '../../../../tasks/recovery/history/log.ts';
@@ -64,4 +64,22 @@ test('the end of a history has the largest deletion, also after many small ones'
   const end = format.end([], 0);
   expect(end).toMatch(/the large one[\s\S]*small 500/);
   expect(end.split('\n').length).toBeLessThan(50);
+});
+
+test('a large deletion has ten keys and a summary above its command, and every key on request', () => {
+  const undo = { undo: 'the large one' };
+  const keys = Array.from({ length: 500 }, (_, at) => `/many/${at + 100}`);
+  const print = (format: ReturnType<typeof textFormat>) =>
+    keys.map((key) => format.change(deletion(key, 2), when, undo)).join('') +
+    format.change(deletion('/next', 3), when, null) +
+    format.end([], 0);
+  const countKeys = (text: string) => new Set(text.match(/\/many\/\d+/g)).size;
+  const text = print(textFormat(when, false));
+  expect(text).toMatch(
+    /\/many\/109 .*\n.* and 490 more keys, up to \/many\/599 .*\n {2}undo: the large one\n.* \/next /,
+  );
+  expect(text).toMatch(/500 keys deleted by job.*Found 501 changes/s);
+  expect([text, print(textFormat(when, false, true)), print(jsonFormat(when, false))].map(countKeys)).toEqual([
+    11, 500, 500,
+  ]);
 });
