@@ -16,7 +16,7 @@ const alternatives: readonly (readonly [form: RegExp, advice: string])[] = [
   [/^(get|put|del|watch)( |$)/, `Run it with etcd's client: '${commandLine('etcdctl')}', and then the same words.`],
   [
     /^(upgrade )?(stop|cancel|abort)( |$)/,
-    `To stop an operation, run 'aws stepfunctions stop-execution --execution-arn ARN'. '${commandLine('status')}' shows the ARN at its lock.`,
+    `To stop an operation, run its command with --stop, such as '${commandLine('upgrade')} --stop'.`,
   ],
   [/^unpause( |$)/, suggest('resume')],
   [/^deploy( |$)/, "Did you mean 'npx cdk deploy --all'?"],

@@ -30,7 +30,7 @@ export async function commandsPage(): Promise<string> {
     '### Common options',
     'Each command whose text below does not list `--help` also has these options, except `runbook`:',
     formatHelp(clusterUsage),
-    'Each command that starts [a state machine](state-machines.md) also has [`--watch EXECUTION`](#operations), and [`--yes` and these exit codes](#in-scripts).',
+    'Each command that starts [a state machine](state-machines.md) also has [`--watch EXECUTION` and `--stop`](#operations), and [`--yes` and these exit codes](#in-scripts).',
     ...sections,
   );
 }
@@ -46,7 +46,9 @@ async function describeCommand(name: string): Promise<string> {
 /** Omits the lines that the help of every operation has. */
 function omitOperationHelp(help: string): string {
   if (!help.includes(operationUsage)) return help;
-  return help.replaceAll(operationUsage, '').replaceAll(/^(Starts \w+ and shows| +--watch| +--yes) .*\n/gm, '');
+  return help
+    .replaceAll(operationUsage, '')
+    .replaceAll(/^(Starts \w+ and shows| +--watch| +--stop| +--yes) .*\n/gm, '');
 }
 
 function formatHelp(help: string): string {

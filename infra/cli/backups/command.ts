@@ -4,10 +4,9 @@ import { clusterOptions, clusterUsage, locationOf } from '../shared/clusterLocat
 import { type Invocation, print, printing } from '../shared/invocation.ts';
 import { commandLine, valuesOf } from '../shared/options.ts';
 import { output, withCluster } from '../shared/outputs.ts';
-import { isForPerson } from '../shared/terminal.ts';
 import { describeArchive } from './objects.ts';
 import { withQuickListing } from './quickListing.ts';
-import { backupsJson, backupsOnTerminal, backupsText } from './text.ts';
+import { backupsJson, backupsWithResult } from './text.ts';
 
 const usage = `Usage: ${commandLine('backups')} [options]
 
@@ -21,7 +20,7 @@ export function parse(args: readonly string[]): Invocation {
   const values = valuesOf(commandLine('backups'), args, clusterOptions);
   if (values.help) return printing(usage);
   const location = locationOf(values);
-  const format = values.json ? backupsJson : isForPerson() ? backupsOnTerminal : backupsText;
+  const format = values.json ? backupsJson : backupsWithResult;
   return {
     run: () =>
       withCluster(location, async (outputs) =>

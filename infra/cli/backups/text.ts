@@ -39,7 +39,7 @@ export function backupsText(objects: readonly StoredObject[], restorable?: Resto
     untimed > 0 &&
       `Stretches in which clients wrote while no agent noted the time: ${untimed}. Restore to a revision there.`,
     unread.length > 0 &&
-      `Parts of the log that could not be read, and are left out: ${unread.length}, such as ${unread[0]}`,
+      `Parts of the WAL that could not be read, and are left out: ${unread.length}, such as ${unread[0]}`,
     doubtful &&
       `Backups of a member whose data differed, which a restore uses only with --ignore doubtful: ${doubtful.length}, such as ${doubtful[0]}`,
   ].flatMap((note) => (note ? [`${note}\n`] : []));
@@ -51,7 +51,7 @@ ${notes.join('')}Backups: ${bytesText(backupBytes)}, log: ${bytesText(logBytes)}
 `;
 }
 
-export function backupsOnTerminal(objects: readonly StoredObject[], restorable?: Restorable): string {
+export function backupsWithResult(objects: readonly StoredObject[], restorable?: Restorable): string {
   const text = backupsText(objects, restorable).trimEnd();
   const { periods } = summarize(objects, restorable);
   const [first, last] = [periods[0], periods.at(-1)];

@@ -9,12 +9,11 @@ import { outcomeText } from '../shared/form.ts';
 import { jsonText, say } from '../shared/invocation.ts';
 import { refusal } from '../shared/options.ts';
 import { localEndpoints, output, useAccount, withCluster } from '../shared/outputs.ts';
-import { isForPerson } from '../shared/terminal.ts';
 import { identityFiles, newKey, pemsOf } from './issue.ts';
 import { issuerOf, keptKey, keptProperties, refuseForeignFiles, withAuthorities } from './keptFiles.ts';
 import { type ClientCertificateOptions, defaultDays } from './options.ts';
 import { checkReplaceable, replaceFile } from './replaceFile.ts';
-import { dismissedText, type Issued, issuedJson, issuedOutcome, issuedText } from './text.ts';
+import { dismissedText, type Issued, issuedJson, issuedOutcome } from './text.ts';
 
 /** Imported late, because the SDK's clients read region and credentials when they are created. */
 const signerCalls = () => import('./ask.ts');
@@ -74,7 +73,7 @@ async function certifyBy(
   if (answer.advice?.warning !== undefined) say(`Warning: ${answer.advice.warning}`);
   const issued = { name, answer, files, hasOtherAuthorities: renews && authorities !== null, outputs, awsOptions };
   if (options.json) return issuedJson(issued);
-  return isForPerson() ? outcomeText(issuedOutcome(issued, renews, localEtcdctl(options, name))) : issuedText(issued);
+  return outcomeText(issuedOutcome(issued, renews, localEtcdctl(options, name)));
 }
 
 function localEtcdctl({ of, certifier, out }: ClientCertificateOptions, name: string): string | null {

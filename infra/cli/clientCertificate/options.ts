@@ -33,7 +33,7 @@ export const usage = `Usage: ${command} --name NAME [--renew] [options]
        ${command} --dismiss NAME [options]
        ${command} --revoke SERIAL|NAME [--yes] [options]
 
-Creates a key on this machine and requests a certificate for it from the cluster's certificate authority. Clients of etcd need such a
+Creates a key on this machine and requests a certificate for it from the cluster's CA. Clients of etcd need such a
 certificate. If etcd authentication is enabled, its name is that of the etcd user.
 The audit trail lists every certificate. See docs/certificates.md.
 

@@ -40,7 +40,7 @@ async function requireEffect(outputs: Outputs): Promise<void> {
   const reasons = listIgnoringReasons(await readStatus(outputs, { isBrief: true }));
   if (reasons.length > 0)
     throw new Error(
-      `nothing was revoked, because the cluster would still serve that key: ${reasons.join('; ')}. Change that first, or replace the certificate authority (docs/runbook.md#a-clients-key-is-lost)`,
+      `nothing was revoked, because the cluster would still serve that key: ${reasons.join('; ')}. Change that first, or replace the CA (docs/runbook.md#a-clients-key-is-lost)`,
     );
 }
 

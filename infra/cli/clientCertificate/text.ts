@@ -26,14 +26,6 @@ export function issuedJson({ name, answer, files, hasOtherAuthorities }: Issued)
   return jsonText({ name, serial, notAfter, gateway, passwordSecret, files, authoritiesChanged: hasOtherAuthorities });
 }
 
-export function issuedText(issued: Issued): string {
-  const { name, answer, files } = issued;
-  const head = `${name}: serial ${answer.serial}, valid until ${answer.notAfter}`;
-  const listed = `${head}\n  ${files.key}\n  ${files.certificate}\n  ${files.authorities}`;
-  const check = checkLine(issued, healthRequest);
-  return `${[listed, ...(check === null ? [] : [check]), ...usageParagraphs(issued)].join('\n\n')}\n`;
-}
-
 /** @param localEtcdctl for a local cluster: the command that uses the certificate without an installed etcdctl */
 export function issuedOutcome(issued: Issued, isRenewed: boolean, localEtcdctl: string | null): Outcome {
   const { name, answer, files } = issued;
@@ -44,8 +36,10 @@ export function issuedOutcome(issued: Issued, isRenewed: boolean, localEtcdctl: 
     ['Serial', answer.serial],
   ];
   const request = chooseTrial(answer);
-  const check = localEtcdctl === null ? checkLine(issued, request) : `  ${localEtcdctl} ${shellWords(request)}`;
-  const trial = check === null ? [] : [`To try it:\n${check}`];
+  const checks = [localEtcdctl && `  ${localEtcdctl} ${shellWords(request)}`, checkLine(issued, request)].filter(
+    Boolean,
+  );
+  const trial = checks.length === 0 ? [] : [`To try it:\n${checks.join('\nor, with an etcdctl of your own:\n')}`];
   return {
     details: [[table(rows).join('\n'), ...trial, ...usageParagraphs(issued)].join('\n\n')],
     result: `${isRenewed ? 'Renewed' : 'Issued'}: the certificate of ${name}, valid until ${answer.notAfter}.`,
@@ -104,6 +98,6 @@ function shellLine(words: readonly string[]): string {
 }
 
 export function dismissedText({ name, validWithCommonName, validForGateway }: CertifiedClient): string {
-  const stillValid = validWithCommonName || validForGateway ? ' Its certificates stay valid until they end.' : '';
+  const stillValid = validWithCommonName || validForGateway ? ' Its certificates stay valid until they expire.' : '';
   return `${name} is dismissed: auth does not wait for it, and no warning names it until it gets another certificate.${stillValid}\n`;
 }

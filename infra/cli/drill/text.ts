@@ -2,27 +2,26 @@
 import { measurementNames } from '#model/reports/drillMeasures.ts';
 import { measurementTitles } from '../../../tasks/drill/decide/drillReport.ts';
 import type { DrillPlan, DrillReport, Measurement } from '../../../tasks/drill/tasks.ts';
-import { type Outcome, type Plan, paragraphs } from '../shared/form.ts';
+import { type Advice, type Outcome, type Plan, paragraphs } from '../shared/form.ts';
 import { durationText, table } from '../shared/text.ts';
 
-export function planText({ cluster, steps, limits, alarms }: DrillPlan): string {
-  return [
-    `Plan for cluster ${cluster}. Nothing has changed yet.`,
-    ...steps.map((step, at) => `  ${at + 1}. ${step}`),
-    '',
-    ...limitLines(limits),
-    '',
-    alarmsText(alarms),
-    '',
-  ].join('\n');
-}
-
-export function drillPlan({ cluster, failure, member, steps, limits, alarms }: DrillPlan): Plan {
+export function drillPlan({
+  cluster,
+  failure,
+  member,
+  steps,
+  limits,
+  alarms,
+  warnings,
+  ways,
+}: DrillPlan & Advice): Plan {
   const isTerminated = failure === 'terminate';
   return {
     title: `drill "${failure}" in cluster ${cluster}`,
     steps,
     details: limitLines(limits),
+    warnings,
+    ways,
     changes: [`The leader ${member} fails. Writes stop until the others have elected a new one.`, alarmsText(alarms)],
     lost: [
       'No acknowledged write. Requests that are under way can fail.',
@@ -39,27 +38,7 @@ function limitLines(limits: DrillPlan['limits']): readonly string[] {
   ];
 }
 
-const verdictWords: Readonly<Record<DrillReport['verdict'], string>> = {
-  passed: 'has passed',
-  missed: 'has missed a guarantee',
-  interrupted: 'was interrupted',
-};
-
-export function reportText(report: DrillReport): string {
-  const { verdict, failure, member, causedAt, measurements, problems, alarms } = report;
-  return [
-    `The drill "${failure}" ${verdictWords[verdict]}. The leader ${member} failed at ${causedAt}.`,
-    ...(verdict === 'interrupted' ? problems.map((problem) => `  It proves nothing: ${problem}.`) : []),
-    '',
-    ...measurementLines(measurements),
-    '',
-    alarmsText(alarms),
-    '',
-  ].join('\n');
-}
-
-/** @param advice what to do if the drill has not passed */
-export function drillOutcome(report: DrillReport, advice: string): Outcome {
+export function drillOutcome(report: DrillReport): Outcome {
   const { cluster, verdict, failure, member, causedAt, measurements, problems, alarms } = report;
   const results = {
     passed: `Passed: cluster ${cluster} has repaired the failure "${failure}" within its guarantees.`,
@@ -69,7 +48,7 @@ export function drillOutcome(report: DrillReport, advice: string): Outcome {
   return {
     details: paragraphs(
       [`The leader ${member} failed at ${causedAt}.`, ...measurementLines(measurements)],
-      [alarmsText(alarms), ...(verdict === 'passed' ? [] : [advice])],
+      [alarmsText(alarms)],
     ),
     result: results[verdict],
   };
@@ -104,7 +83,7 @@ function secondsText(seconds: number): string {
 function alarmsText(alarms: readonly string[]): string {
   if (alarms.length === 0) return 'Alarms to expect: none.';
   return (
-    `Alarms to expect: ${alarms.join(', ')}. They end by themselves after the repair. ` +
+    `Alarms to expect: ${alarms.join(', ')}. They clear by themselves after the repair. ` +
     'With "cloudWatch": "minimal", a cluster lacks most alarms.'
   );
 }

@@ -19,7 +19,5 @@ export function executionName({ to, action, failure, dryRun }: Request['input'],
   return `${dryRun === true ? dryRunPrefix : ''}${what}-${time}-${unique}`;
 }
 
-/** Returns the command of the AWS CLI that stops an execution. */
-export function formatStopCommand(execution: string): string {
-  return `aws stepfunctions stop-execution --region ${execution.split(':')[3]} --execution-arn ${execution}`;
-}
+/** The holder of the lock is no execution if an operator has written it by hand. */
+export const isExecution = (holder: string): boolean => /^arn:[^:]+:states:[^:]+:\d+:execution:/.test(holder);

@@ -1,6 +1,6 @@
 /** Follows an execution and the nested executions that it starts, one at a time. */
 import type { HistoryEvent, SFNClient } from '@aws-sdk/client-sfn';
-import { type Ended, executionReader } from './follow.ts';
+import { type Ended, executionReader, historyOf } from './follow.ts';
 
 /**
  * Waits until the execution has ended. Calls `see` with every event. Events of a nested execution come directly after
@@ -40,4 +40,13 @@ export function startedExecution({ taskSubmittedEventDetails: details }: History
   const output: unknown = JSON.parse(details.output ?? 'null');
   if (typeof output !== 'object' || output === null || !('ExecutionArn' in output)) return null;
   return typeof output.ExecutionArn === 'string' ? output.ExecutionArn : null;
+}
+
+/** Returns the ARNs of the executions that one has started, the oldest first. */
+export async function listNested(states: SFNClient, executionArn: string): Promise<readonly string[]> {
+  const history = await historyOf(states, executionArn).catch((error: Error) => {
+    if (error.name === 'ExecutionDoesNotExist') return [];
+    throw error;
+  });
+  return history.flatMap((event) => startedExecution(event) ?? []);
 }

@@ -6,10 +6,9 @@ import { join, resolve } from 'node:path';
 import manifest from '../../../package.json' with { type: 'json' };
 import { isPackaged, packageRoot } from '../../package/packaged.ts';
 import { readSmallFile } from '../../package/smallFile.ts';
-import { paragraphs } from '../shared/form.ts';
+import { outcomeText, paragraphs } from '../shared/form.ts';
 import { type Invocation, jsonText, print, printing } from '../shared/invocation.ts';
 import { commandLine, refusal, valuesOf } from '../shared/options.ts';
-import { printOutcome } from '../shared/terminal.ts';
 import { shellWords } from '../shared/text.ts';
 import { appFile, ignoreFile, newCdkJson } from './files.ts';
 
@@ -43,9 +42,7 @@ export function parse(args: readonly string[]): Invocation {
         ['To try the cluster on this machine, without an AWS account:', `  ${commandLine('start')}`],
         ['To deploy it to AWS, edit cdk.json, and run:', ...deploy.map((command) => `  ${command}`)],
       );
-      const piped = `${result}\nEdit cdk.json, then run in that folder:\n  ${next.join('\n  ')}\n`;
-      const trial = `To try the cluster on this machine before you deploy it, run: ${commandLine('start')}\n`;
-      return printOutcome(piped + trial, { details, result });
+      return print(outcomeText({ details, result }));
     },
   };
 }

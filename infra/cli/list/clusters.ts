@@ -1,4 +1,5 @@
 /** Finds the clusters of an account, and reads the state of each. */
+
 import { execFile } from 'node:child_process';
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { DescribeRegionsCommand, EC2Client } from '@aws-sdk/client-ec2';
@@ -7,6 +8,7 @@ import type { Problem } from '#model/reports/problems.ts';
 import { readItemOf } from '../../../tasks/aws/items.ts';
 import { tableName } from '../../cdk/names.ts';
 import { callerArn } from '../clientCertificate/ask.ts';
+import { lacksRegion } from '../shared/exit.ts';
 import { say } from '../shared/invocation.ts';
 import { clusterStacks, type HomeStack } from '../shared/stack.ts';
 import type { StatusFacts } from '../status/facts.ts';
@@ -32,7 +34,7 @@ export async function hasRegion(): Promise<boolean> {
   try {
     return Boolean(await new EC2Client({}).config.region());
   } catch (error) {
-    if (/Region is missing/.test((error as Error).message)) return false;
+    if (lacksRegion(error as Error)) return false;
     throw error;
   }
 }

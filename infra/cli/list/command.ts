@@ -1,9 +1,9 @@
 /** `etcd-appliance list`: shows all clusters of an account. */
 import { type Account, accountOf, clusterOptions, defaultDataFolder, locationOf } from '../shared/clusterLocation.ts';
+import { outcomeText } from '../shared/form.ts';
 import { type Invocation, jsonText, print, printing, say } from '../shared/invocation.ts';
 import { commandLine, valuesOf } from '../shared/options.ts';
 import { explained, hasLocalCluster, localOutputs, useAccount } from '../shared/outputs.ts';
-import { printOutcome } from '../shared/terminal.ts';
 import { countText, durationText, table } from '../shared/text.ts';
 import { hasRegion, type Listed, listClusters } from './clusters.ts';
 
@@ -40,9 +40,8 @@ export function parse(args: readonly string[]): Invocation {
       });
       const exitCode = found.unread.length === 0 ? 0 : 1;
       if (values.json) return print(jsonText(found), exitCode);
-      const lines = tableOf(found.clusters);
-      const outcome = { details: lines, result: resultOf(found.clusters, found.unread) };
-      return printOutcome(lines.length === 0 ? 'No cluster was found.\n' : `${lines.join('\n')}\n`, outcome, exitCode);
+      const outcome = { details: tableOf(found.clusters), result: resultOf(found.clusters, found.unread) };
+      return print(outcomeText(outcome), exitCode);
     },
   };
 }

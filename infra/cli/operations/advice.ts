@@ -1,148 +1,110 @@
-/**
- * Rewrites the advice in a message for the command line. Tasks and agents also answer the console, so they name state
- * machines and the fields of their inputs. Pure.
- */
+/** Prints ways out as command lines. Pure. */
 
 import { isDeepStrictEqual } from 'node:util';
-import { getCommand, ownProgram, type WayOut } from '#model/reports/wayOut.ts';
+import { getCommand, ownProgram, toRun, type WayOut } from '#model/reports/wayOut.ts';
 import { omitFields } from '../../../tasks/advice/decide/wayOut.ts';
-import { type Plan, wrapped } from '../shared/form.ts';
+import { getMachineName } from '../../../tasks/executions/decide/executionNames.ts';
+import { wrapped } from '../shared/form.ts';
 import { shellWords } from '../shared/text.ts';
 import { type Input, type Operation, type OperationName, operations } from './table.ts';
 
 /** Returns a whole command line for the same cluster. */
 export type Typed = (command: string, ...options: string[]) => string;
 
-const value = String.raw`(?:"[^"]*"|\[[^\]]*\]|\w+|\.\.\.)`;
-const field = String.raw`"\w+": ${value}`;
-const fields = String.raw`\{${field}(?:, ${field})*\}|${field}`;
-const actions = String.raw`(?:the )?action (\w+(?:, \w+)*(?: or \w+)?)`;
-const machines = [...new Set(Object.values<Operation>(operations).map(({ machine }) => machine))].join('|');
-const startOfMachine = new RegExp(
-  String.raw`(?:\b([Ss]tart|[Rr]un) (?:the state machine )?(${machines})\b|\b(${machines})(?= with \{))(?:,?(?: first)? with (?:(${fields})|${actions}))?`,
-  'g',
-);
-
-/** @param name the command that prints the message. Null: fields without a state machine stay */
-export function inCommandWords(message: string, name: OperationName | null, typed: Typed): string {
-  // An adoption names its options also in a pipe, but cannot know how the operator selects the cluster.
-  const selected = message.replace(/(?<=[Rr]un ')adopt(?=[ '])/g, () => typed('adopt'));
-  const withCommands = selected.replace(startOfMachine, (all, verb, started, named, input = '', actionList) => {
-    const command = commandOf(started ?? named, name);
-    const options = optionsOf(command, input);
-    if (options === null) return all;
-    const run = verb === undefined ? '' : `${/^[A-Z]/.test(verb) ? 'Run' : 'run'} `;
-    const choices = actionList === undefined ? '' : ` with ${actionOptions(command, actionList)}`;
-    return `${run}'${[typed(command), ...options].join(' ')}'${choices}`;
-  });
-  return name === null ? withCommands : withOptions(withCommands, name);
-}
-
-/** The request that a way out repeats with other fields. */
+/** The request that a way out repeats with other fields, or the halted execution, whose input `--resume` repeats. */
 export interface Origin {
-  readonly name: OperationName;
-  readonly input: Input;
+  readonly name?: OperationName;
+  readonly input?: Input;
+  /** All options as they were typed. */
+  readonly typed?: Readonly<Record<string, unknown>>;
 }
 
 /** Returns a reason for each way out, and below it a line with only its command. */
-export function listWayLines(ways: readonly WayOut[], typed: Typed, origin?: Partial<Origin>): readonly string[] {
-  return ways.flatMap((way) => [
-    ...wrapped('  ', `To ${way.goal}${way.isSameAsRedrive ? ', as Redrive does in the console' : ''}:`),
-    `    ${formatCommand(way, typed, origin)}`,
-    ...(way.remark === undefined ? [] : wrapped('    ', `(${way.remark}.)`)),
-  ]);
+export function listWayLines(ways: readonly WayOut[], typed: Typed, origin?: Origin): readonly string[] {
+  return ways
+    .filter(({ kind }) => kind !== 'amend' || origin?.name !== undefined)
+    .flatMap((way) => [
+      ...wrapped('  ', `To ${way.goal}${way.isSameAsRedrive ? ', as Redrive does in the console' : ''}:`),
+      `    ${formatCommand(way, typed, origin)}`,
+      ...(way.remark === undefined ? [] : wrapped('    ', `(${way.remark}.)`)),
+    ]);
 }
 
-/** @param origin also the halted execution, whose input `--resume` repeats */
-export function formatCommand(way: WayOut, typed: Typed, origin?: Partial<Origin>): string {
-  const { kind, machine, asks = {}, omits = [] } = way;
-  const command = machine === null ? (kind === 'amend' ? origin?.name : undefined) : commandOf(machine, origin?.name);
-  if (command === undefined) {
-    const [program, first = '', ...others] = getCommand(way);
-    return program === ownProgram ? typed(first, ...others) : shellWords(getCommand(way));
-  }
-  if (kind === 'resume' && canRepeatInput(operations[command]) && isDeepStrictEqual(way.input, origin?.input))
-    return typed(command, '--resume');
-  const kept = kind === 'amend' ? omitFields(origin?.input ?? {}, ...omits) : {};
-  // A default, such as an empty list or the action `adopt`, has no option.
-  const options = Object.entries({ ...kept, ...way.input, ...asks })
-    .filter(([, wanted]) => String(wanted) !== '')
-    .flatMap(([key, wanted]) => optionFor(command, key, wanted) ?? []);
-  return [typed(command), ...options].join(' ');
+export function formatCommand(way: WayOut, typed: Typed, origin?: Origin): string {
+  const words = listCommandWords(way, origin);
+  const [program, first = '', second, ...others] = words;
+  if (program !== ownProgram) return shellWords(words);
+  // These commands take no cluster.
+  if (first === 'runbook' || first === 'list') return `npx ${shellWords(words)}`;
+  return `${first} ${second}` in operations ? typed(`${first} ${second}`, ...others) : typed(first, ...words.slice(2));
 }
 
-/** Returns whether `--resume` of this command starts the input of the halted execution again. */
-function canRepeatInput({ options: { resume } }: Operation): boolean {
-  return resume !== undefined && resume.field === undefined;
+/** Returns the program and its arguments, without the options that choose the cluster. */
+export function listCommandWords(way: WayOut, origin: Origin = {}): readonly string[] {
+  const { kind, machine, input, asks } = way;
+  if (kind === 'amend') return origin.name ? listAmendedWords(way, origin.name, origin) : [ownProgram, 'status'];
+  if (machine === null) return getCommand(way);
+  const name = commandOf(machine, input);
+  const { resume }: Operation['options'] = operations[name].options;
+  const repeats = kind === 'resume' && resume && resume.field === undefined && isDeepStrictEqual(input, origin.input);
+  return [ownProgram, ...name.split(' '), ...(repeats ? ['--resume'] : listInputWords(name, { ...input, ...asks }))];
 }
 
-export function planInCommandWords(plan: Plan, name: OperationName, typed: Typed): Plan {
-  const rewrite = (texts: readonly string[] = []) => texts.map((text) => inCommandWords(text, name, typed));
-  const { steps, warnings, changes, lost } = plan;
-  return {
-    ...plan,
-    steps: rewrite(steps),
-    warnings: rewrite(warnings),
-    changes: rewrite(changes),
-    lost: rewrite(lost),
-  };
+function listAmendedWords(way: WayOut, own: OperationName, { input = {}, typed = {} }: Origin): readonly string[] {
+  const { machine, options }: Operation = operations[own];
+  // An implied consent is only for the state that was requested.
+  const kept = omitFields(input, ...(way.omits ?? []), ...(own === 'recover' ? listImplied(own, input) : []));
+  const changed = { ...way.input, ...way.asks };
+  const amended: Record<string, unknown> = { ...kept, ...changed };
+  // The input has `true` or a URL for the file. Beside --watch, the file of `restore --snapshot` is that of --out.
+  const isSnapshotFile = amended.snapshot === true;
+  if (isSnapshotFile) amended.snapshot = typed.snapshot ?? typed.out ?? 'FILE';
+  else if (kept.snapshot && !('snapshot' in changed)) amended.snapshot = typed.snapshot ?? kept.snapshot;
+  const others = [...Object.keys(options).filter((one) => options[one]?.field === undefined), 'yes', 'json']
+    .filter((option) => typed[option] && option !== 'resume' && !(option === 'out' && isSnapshotFile))
+    .flatMap((option) => (typed[option] === true ? `--${option}` : optionWords(option, String(typed[option]))));
+  const name = commandOf(machine, amended);
+  return [ownProgram, ...name.split(' '), ...listInputWords(name, amended), ...others];
 }
 
-function withOptions(message: string, name: OperationName): string {
-  const { options }: Operation = operations[name];
-  return (
-    message
-      // `recover` confirms an earlier state by its question.
-      .replace(/(add "to"(?: with a time)?),? and "confirm"/g, '$1')
-      .replace(' to the input (recover --accept-corrupt) or to restoreFrom', '')
-      .replace(new RegExp(`(${fields})(?: or "(\\w+)")?`, 'g'), (all, input: string, other?: string) => {
-        const written = optionsOf(name, input)?.join(' ');
-        if (written === undefined) return all;
-        return other === undefined ? written : `${written} or ${written.replace(/\S+$/, other)}`;
-      })
-      .replace(/\b(add|omit|use|with|without|another) "(\w+)"(?!:)/g, (all, verb: string, key: string) => {
-        const option = Object.keys(options).find((one) => options[one]?.field === key);
-        return option === undefined ? all : `${verb} --${option}`;
-      })
-  );
+/** @param isNamed whether the command would otherwise choose another execution of that state machine */
+export function toStop(execution: string, isNamed = false): WayOut {
+  const [machine, name = ''] = [getMachineName(execution), execution.split(':').at(-1)];
+  const words = [...commandOf(machine, {}).split(' '), '--stop', ...(isNamed ? ['--watch', name] : [])];
+  return toRun(`stop ${machine} ${name}`, ownProgram, ...words);
 }
 
-/** Several commands can start one machine. The first in the table stands for them, except in its own messages. */
-function commandOf(machine: string, own?: OperationName | null): OperationName {
+/** Several commands can start one machine, and differ in the fields that they imply. */
+export function commandOf(machine: string, input: Input): OperationName {
   const names = (Object.keys(operations) as OperationName[]).filter((name) => operations[name].machine === machine);
-  return names.find((name) => name === own) ?? (names[0] as OperationName);
+  const fits = (name: OperationName) => Object.entries(imply(name, input)).every(([key, one]) => input[key] === one);
+  return names.find(fits) ?? (names[0] as OperationName);
 }
 
-function actionOptions(name: OperationName, list: string): string {
-  return list.replace(/\w+/g, (word) => optionFor(name, 'action', word) ?? word);
+function imply(name: OperationName, input: Input): Input {
+  const { implied }: Operation = operations[name];
+  return implied?.(input, '') ?? {};
 }
 
-/** Returns the options for the fields in a text, or null if one of them has no option. */
-function optionsOf(name: OperationName, text: string): readonly string[] | null {
-  const written = [...text.matchAll(new RegExp(`"(\\w+)": (${value})`, 'g'))].map(([, key = '', json = '']) =>
-    optionFor(name, key, parseValue(json)),
-  );
-  return written.every((option) => option !== null) ? written : null;
+const listImplied = (name: OperationName, input: Input) => Object.keys(imply(name, input));
+
+function listInputWords(name: OperationName, input: Input): readonly string[] {
+  const given = Object.entries(omitFields(input, ...listImplied(name, input)));
+  return given.flatMap(([field, wanted]) => listOptionWords(name, field, wanted));
 }
 
-/** A placeholder such as `TIME` is no JSON, and stays as it is. */
-function parseValue(json: string): unknown {
-  try {
-    return JSON.parse(json);
-  } catch {
-    return json;
-  }
-}
-
-function optionFor(name: OperationName, key: keyof Input, wanted: unknown): string | null {
-  if (wanted instanceof Object && 'revision' in wanted) return `--revision ${wanted.revision}`;
+/** A default, such as `false`, an empty list or the action `adopt`, has no option. */
+function listOptionWords(name: OperationName, key: string, wanted: unknown): readonly string[] {
+  if (wanted == null || isDeepStrictEqual(wanted, [])) return [];
+  if (wanted instanceof Object && 'revision' in wanted) return ['--revision', String(wanted.revision)];
   const { options }: Operation = operations[name];
   for (const [option, { field, argument, value: read }] of Object.entries(options)) {
     if (field !== key) continue;
-    if (argument !== undefined) return shellWords(optionWords(option, String(wanted)));
-    if ((read?.('') ?? true) === wanted) return `--${option}`;
+    if (argument === undefined && (read?.('') ?? true) === wanted) return [`--${option}`];
+    if (argument !== undefined && wanted !== false)
+      return optionWords(option, wanted === true ? argument : `${wanted}`);
   }
-  return null;
+  return [];
 }
 
 export function optionWords(option: string, text: string): readonly string[] {

@@ -1,9 +1,9 @@
-/** Runs the commands in the table of operations, except for `upgrade` and `restore`, which have their own output. */
+/** Runs the commands in the table of operations. */
 import { didYouMean, findNearest } from '../../../tasks/input/readers.ts';
 import { type Invocation, printing } from '../shared/invocation.ts';
 import { commandLine, refusal } from '../shared/options.ts';
-import { withCluster } from '../shared/outputs.ts';
-import { requestOf, usageOf } from './request.ts';
+import { type Outputs, useForTasks, withCluster } from '../shared/outputs.ts';
+import { type Request, requestOf, usageOf } from './request.ts';
 import { type OperationName, operations } from './table.ts';
 
 export function parse(args: readonly string[], command: string): Invocation {
@@ -23,8 +23,18 @@ export function parse(args: readonly string[], command: string): Invocation {
 function invocationOf(name: OperationName, args: readonly string[]): Invocation {
   const request = requestOf(name, args);
   if (request === null) return printing(usageOf(name));
-  const { machine, input, of } = request;
-  const load = async () =>
-    machine === 'Drill' ? (await import('../drill/run.ts')).runDrill : (await import('./run.ts')).operate;
-  return { machine, input, run: () => withCluster(of, async (outputs) => (await load())(request, outputs)) };
+  const { machine, input, of, stop } = request;
+  return { ...(!stop && { machine, input }), run: () => withCluster(of, (outputs) => run(request, outputs)) };
+}
+
+async function run(request: Request, outputs: Outputs): Promise<number> {
+  useForTasks(outputs);
+  if (request.stop) return (await import('./stop.ts')).stopOperation(request, outputs);
+  return (await import('./flow.ts')).runFlow(request, outputs, (await loadFlow(request)).createFlow);
+}
+
+function loadFlow({ machine }: Request) {
+  if (machine === 'RollingUpgrade') return import('../upgrade/run.ts');
+  if (machine === 'RestoreKeys') return import('../restore/run.ts');
+  return machine === 'Drill' ? import('../drill/run.ts') : import('./run.ts');
 }

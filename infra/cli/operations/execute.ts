@@ -1,7 +1,7 @@
 /** Starts or finds the execution of a command, and follows it until it has ended. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { DescribeExecutionCommand, SFNClient } from '@aws-sdk/client-sfn';
+import { DescribeExecutionCommand, type HistoryEvent, SFNClient } from '@aws-sdk/client-sfn';
 import { readItem } from '../../../tasks/aws/record.ts';
 import { readPauseWarnings } from '../../../tasks/cluster/readPauses.ts';
 import { awaitsBackup, isSuccessorState } from '../../../workflows/states/stateNames.ts';
@@ -12,6 +12,7 @@ import { executionOf, type Shown } from '../executions/start.ts';
 import { createWaitLines, mayWaitForMember, readWaitOf } from '../executions/waitLines.ts';
 import { type Outputs, output } from '../shared/outputs.ts';
 import { type Screen, screenOn } from '../shared/screen.ts';
+import { stepOf } from '../upgrade/steps.ts';
 import { explainMissingMachine } from './missingMachine.ts';
 import { type Request, watchCommand } from './request.ts';
 import { createStateLines } from './stateLines.ts';
@@ -34,6 +35,13 @@ function isQuiet({ input }: Request, screen: Screen): boolean {
   return screen.isTerminal && input.dryRun === true;
 }
 
+/** @throws Error if the cluster lacks the state machine */
+export function findMachineArn({ machine, of }: Request, outputs: Outputs): string {
+  const missing = outputs[`${machine}Arn`] === undefined ? explainMissingMachine(machine, of) : null;
+  if (missing !== null) throw new Error(missing);
+  return output(outputs, `${machine}Arn`);
+}
+
 /** Calls `follow` with the execution. After Ctrl-C or an error, it says how to watch the execution again. */
 export async function watching<T>(
   request: Request,
@@ -42,10 +50,8 @@ export async function watching<T>(
   follow: (states: SFNClient, shown: Shown) => Promise<T>,
 ): Promise<T> {
   const { machine } = request;
-  const missing = outputs[`${machine}Arn`] === undefined ? explainMissingMachine(machine, request.of) : null;
-  if (missing !== null) throw new Error(missing);
   const states = new SFNClient({});
-  const shown = await executionOf(states, output(outputs, `${machine}Arn`), request);
+  const shown = await executionOf(states, findMachineArn(request, outputs), request);
   const name = shown.arn.split(':').at(-1) ?? '';
   const leave = (why: string) => {
     screen.end();
@@ -69,17 +75,39 @@ export async function watching<T>(
   }
 }
 
-/** Shows a line for each state on standard error, also for those of nested executions. */
-export function execute(request: Request, outputs: Outputs): Promise<Result> {
+/** Returns the plan in the output of a state. That of Maintenance is its first report. */
+function findPlan(event: HistoryEvent): unknown {
+  const { plan, next } = stepOf(event)?.data ?? {};
+  return plan ?? (next as { readonly report?: unknown } | undefined)?.report;
+}
+
+/**
+ * Shows a line for each state on standard error, also for those of nested executions.
+ * @param showPlan gets the execution's first plan
+ */
+export function execute(
+  request: Request,
+  outputs: Outputs,
+  showPlan: ((planned: unknown) => void) | null = null,
+): Promise<Result> {
   const screen = screenOn(process.stderr);
   return watching(request, outputs, screen, async (states, { arn: executionArn, startedAtMs }) => {
     const lines = createStateLines(screen, startedAtMs, isQuiet(request, screen));
     const showBackup = createBackupProgress(() => readItem('backup'), screen, startedAtMs);
     const showWait = createWaitLines(() => readWaitOf(executionArn, outputs), screen, startedAtMs);
-    const ended = await followNested(states, executionArn, lines.see, () => {
+    let plan: unknown;
+    function see(event: HistoryEvent, isNested: boolean): void {
+      if (showPlan && !isNested && !plan) {
+        plan = findPlan(event);
+        screen.end();
+        if (plan) showPlan(plan);
+      }
+      lines.see(event, isNested);
+    }
+    const ended = await followNested(states, executionArn, see, () => {
       showBackup(awaitsBackup(lines.last()), Date.now());
       const { line, sinceMs } = lines.running();
-      // The checks for a successor repeat, but are one wait.
+      // The checks for a replacement instance repeat, but are one wait.
       const stepSinceMs = isSuccessorState(lines.last()) ? startedAtMs : sinceMs;
       showWait(mayWaitForMember(line) ? stepSinceMs : null, Date.now());
       lines.showStatus();

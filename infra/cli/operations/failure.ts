@@ -1,4 +1,4 @@
-/** Describes an execution that has not succeeded, for a terminal. */
+/** Describes an execution that has not succeeded. */
 import { getHeading } from '#model/reports/codes.ts';
 import type { Ended } from '../executions/follow.ts';
 import { labelledLines, type Outcome, paragraphs, sentence } from '../shared/form.ts';
@@ -20,12 +20,19 @@ export function describeEnd({ status, text, cause }: Ended): string {
   return text ?? cause ?? endings[status] ?? 'the execution reported no cause';
 }
 
-/** @param origin the request that has failed */
-export function causeLines(ended: Ended, typed: Typed, origin: Origin): readonly string[] {
-  const { status, error = status, finding, code, ways = [] } = ended;
+/**
+ * @param origin the request that has failed
+ * @param headings of the runbook, if there are others than that of its code
+ */
+export function causeLines(
+  ended: Ended,
+  typed: Typed,
+  origin: Origin,
+  headings: readonly string[] = ended.code ? [getHeading(ended.code)] : [],
+): readonly string[] {
+  const { status, error = status, finding, ways = [] } = ended;
   // That heading is about the inputs of state machines.
-  const runbook =
-    code === undefined || code === 'invalid-input' ? [] : [`${commandLine('runbook')} ${getHeading(code)}`];
+  const runbook = headings.filter((one) => one !== 'invalid-input').map((one) => `${commandLine('runbook')} ${one}`);
   const rows = labelledLines([
     ['Halted', finding === undefined ? [] : [sentence(finding)]],
     ['Error', [error]],

@@ -1,33 +1,51 @@
 /** Finds what an execution has left undone although it has succeeded. The command then exits with 1. Pure. */
 
+import { toFinding, type Wording } from '#model/reports/findings.ts';
+import { toAmend } from '#model/reports/wayOut.ts';
 import { describeMissedKeys } from '../../../tasks/recovery/decide/keysSummary.ts';
 import { stateNames } from '../../../workflows/states/stateNames.ts';
+import { paragraphs, wrapped } from '../shared/form.ts';
+import type { Result } from './execute.ts';
+import type { Ending } from './flow.ts';
 import type { Input, OperationName } from './table.ts';
 
 interface Succeeded {
-  /** Empty for an execution that is only watched. */
-  readonly input: Input;
   readonly output: Input;
   /** Name of the last state. */
   readonly outcome: string;
 }
 
+const withoutLimit = [toAmend('do the rest', {}, { omits: ['until'] })];
+
 /** Each returns what is undone and what not to do next, or false. */
-const checks: { readonly [Name in OperationName]?: (execution: Succeeded) => string | false } = {
+const checks: { readonly [Name in OperationName]?: (execution: Succeeded) => Wording | false } = {
   adopt: ({ output: { declined } }) => typeof declined === 'string' && declined,
   'rotate ca': ({ output }) =>
     output.waitsFor !== undefined &&
-    'The certificate authority is not replaced yet: members still trust the old one. Do not remove it from the CA files of clients, and do not deploy another certificateAuthorityGeneration. Renew the certificates of the listed clients first.',
+    'The CA is not replaced yet: members still trust the old one. Do not remove it from the CA files of clients, and do not deploy another certificateAuthorityGeneration. Renew the certificates of the listed clients first.',
   'rotate instances': ({ output: { remaining } }) =>
     Array.isArray(remaining) &&
-    remaining.length > 0 &&
-    `The time of --until was over before ${remaining.join(', ')} could be replaced. Do not count on the change for these members. The same --reason continues the rotation.`,
+    remaining.length > 0 && {
+      text: `The time of --until passed before ${remaining.join(', ')} could be replaced. Do not count on the change for these members.`,
+      ways: withoutLimit,
+    },
   maintain: ({ outcome }) =>
-    outcome === stateNames.workLeft &&
-    'The time was over before the work in steps was done. Do not count the cluster as patched. Run the command again.',
+    outcome === stateNames.workLeft && {
+      text: 'Maintenance has not done all of its steps. Do not count the cluster as patched.',
+      ways: withoutLimit,
+    },
   restore: ({ output }) => describeMissedKeys(output) ?? false,
 };
 
-export function missedBy(name: OperationName, execution: Succeeded): string | false {
-  return checks[name]?.(execution) ?? false;
+/** Returns the ending of an execution that has succeeded, with what it has left undone. */
+export function addMissed<Json>(
+  name: OperationName,
+  result: Result,
+  ending: Omit<Ending<Json>, 'isDone'>,
+): Ending<Json> {
+  const missed = checks[name]?.(result as Succeeded);
+  if (!missed) return { ...ending, isDone: true };
+  const { outcome, ways = toFinding(missed).ways } = ending;
+  const details = paragraphs(outcome.details ?? [], wrapped('', toFinding(missed).text));
+  return { ...ending, outcome: { ...outcome, details }, ways, isDone: false };
 }

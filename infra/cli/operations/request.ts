@@ -25,6 +25,8 @@ export interface Request {
   readonly input: Input;
   /** Name or ARN of an execution that is only shown. */
   readonly watch: string | null;
+  /** Whether it stops the running execution, or that of `watch`. */
+  readonly stop: boolean;
   /** Whether the input is that of the halted execution. */
   readonly repeats: boolean;
   /** All options as they were typed. */
@@ -32,7 +34,7 @@ export interface Request {
 }
 
 /** What the help of every operation says. */
-export const operationUsage = `Ctrl-C stops watching, but not the execution.
+export const operationUsage = `Ctrl-C stops watching, but not the execution: --stop does.
 Exit code: 0 if it succeeded, 1 if it failed, was refused or left work undone, 2 for invalid options or without consent.`;
 
 export function usageOf(name: OperationName): string {
@@ -40,7 +42,8 @@ export function usageOf(name: OperationName): string {
   const rows = [
     ...Object.entries(options).map(([option, { argument = '', text }]) => [`--${option} ${argument}`, text]),
     ['--watch EXECUTION', 'shows a running or finished execution, by its name or ARN'],
-    ...(destroys ? [['--yes', 'does not ask before it destroys something']] : []),
+    ['--stop', 'stops the running execution, or that of --watch, and shows the ways out'],
+    ...(destroys || name === 'upgrade' ? [['--yes', 'does not ask before it destroys something']] : []),
   ];
   return `Usage: ${[commandLine(name), synopsis, '[options]'].filter(Boolean).join(' ')}
 
@@ -60,14 +63,17 @@ export function requestOf(name: OperationName, args: readonly string[]): Request
     ([option, { argument, isList = false }]) =>
       [option, { type: argument ? 'string' : 'boolean', multiple: isList }] as const,
   );
-  const common = { ...clusterOptions, ...yesOption, watch: { type: 'string' } } as const;
+  const common = { ...clusterOptions, ...yesOption, watch: { type: 'string' }, stop: { type: 'boolean' } } as const;
   const values = valuesOf(commandLine(name), args, { ...(Object.fromEntries(own) as object), ...common });
   if (values.help) return null;
   const typed: Request['typed'] = values;
   const given = Object.entries(options).filter(([option]) => typed[option] !== undefined);
-  const { json = false, yes = false, watch = null } = values;
+  const { json = false, yes = false, watch = null, stop = false } = values;
+  checkResultFiles(given, typed);
   const repeats = given.some(([option, { field }]) => option === 'resume' && field === undefined);
-  const request = { name, machine, of: locationOf(values), json, yes, watch, repeats, typed };
+  const request = { name, machine, of: locationOf(values), json, yes, watch, stop, repeats, typed };
+  if (stop && given[0] !== undefined) throw refusal(`--stop only stops an execution: omit --${given[0][0]}`);
+  if (stop && watch === null) return { ...request, input: {} };
   if (watch !== null) {
     const [other] = given.find(([, { field }]) => field !== undefined) ?? (repeats ? ['resume'] : []);
     if (other !== undefined) throw refusal(`--watch only shows an execution: omit --${other}`);
@@ -82,15 +88,21 @@ export function requestOf(name: OperationName, args: readonly string[]): Request
   return { ...request, input: fields };
 }
 
+function checkResultFiles(given: readonly (readonly [string, InputOption])[], typed: Request['typed']): void {
+  const files = given.flatMap(([option, { whenWatched }]) => (whenWatched === 'out' ? option : []));
+  for (const option of files) if (typed[option] === '') throw refusal(`--${option} is empty; set it to a file`);
+  if (files.length > 1) throw refusal(`--${files.join(' and --')} exclude each other`);
+}
+
 /** Returns whether the request starts an execution that can change the cluster, without `--yes`. */
-export function lacksConsent({ yes, watch }: Request, input: Input): boolean {
+export function lacksConsent({ yes, watch, input }: Request): boolean {
   return !yes && watch === null && input.dryRun !== true;
 }
 
-/** Returns what the operator has to agree to before an execution with this input starts, or false. */
-export function effectOf(request: Request, input: Input): string | false {
+/** Returns whether the operator has to agree before the execution starts. */
+export function isDestructive(request: Request): boolean {
   const { destroys }: Operation = operations[request.name];
-  return lacksConsent(request, input) && (destroys?.(input) ?? false);
+  return lacksConsent(request) && destroys?.(request.input) === true;
 }
 
 /** Returns a function that writes commands for the cluster of the request. */

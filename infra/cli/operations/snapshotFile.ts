@@ -26,6 +26,6 @@ export async function uploadSnapshot(file: string, Bucket: string): Promise<stri
     new S3Client({}).send(new PutObjectCommand({ Bucket, Key, Body, ContentLength: stats.size })),
   );
   const url = `s3://${Bucket}/${Key}`;
-  say(`Copied ${file} to ${url}. The copy stays until you delete it.`);
+  say(`Uploaded ${file} to ${url}. It stays there until you delete it.`);
   return url;
 }

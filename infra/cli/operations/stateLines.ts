@@ -21,7 +21,7 @@ export interface StateLines {
 
 /** A function reports nothing until it returns, so the status says what it is doing. */
 const remarks: Readonly<Record<string, string>> = {
-  [stateNames.readKeys]: 'loading a backup and replaying the log after it',
+  [stateNames.readKeys]: 'loading a backup and replaying the WAL after it',
 };
 
 /** Maintenance enters its state also if no step has failed. */

@@ -34,8 +34,8 @@ export interface Operation {
   readonly implied?: (input: Input, cluster: string) => Input;
   /** Checks what depends on the deployed cluster, and throws an `InputFault`. */
   readonly checkForCluster?: (input: Input, settings: ClusterSettings) => unknown;
-  /** Returns what this input destroys, or false. */
-  readonly destroys?: (input: Input) => string | false;
+  /** Returns whether this input destroys something, or locks clients out. `upgrade` decides that by its plan. */
+  readonly destroys?: (input: Input) => boolean;
 }
 
 const action = (name: string, text: string): InputOption => ({ field: 'action', value: () => name, text });
@@ -48,7 +48,7 @@ const pause: InputOption = {
   argument: 'SECONDS',
   text: 'pause after each member (0)',
 };
-const until: InputOption = { field: 'until', argument: 'TIME', text: 'begins no member after this time' };
+const until: InputOption = { field: 'until', argument: 'TIME', text: 'starts no further member after this time' };
 const ignore = { field: 'ignore', argument: 'space,doubtful,replay', isList: true } as const;
 const statePoint = {
   to: {
@@ -74,7 +74,7 @@ function drill(failure: Failure, what: string, options: Operation['options'] = {
     about: `${what}\nThe agents repair that, and the report compares the times with the guarantees. It fails if one is missed.`,
     options: { ...options, 'dry-run': dryRun },
     implied: () => ({ failure }),
-    destroys: () => 'This makes the leader fail. Writes stop until the others have elected a new one.',
+    destroys: () => true,
   };
 }
 
@@ -82,7 +82,7 @@ export const operations = {
   upgrade: {
     machine: 'RollingUpgrade',
     synopsis: '--to X.Y.Z',
-    about: `Upgrades etcd, ${minors[0]} to ${minors.at(-1)}, one minor and one member at a time. From ${downgradableMinors.join(' and ')}, it can go back as far as 3.5.\nTo stop it, stop its execution in the console, or with 'aws stepfunctions stop-execution'. status shows its ARN.\nA stopped, halted or paused upgrade holds the lock until you resume, roll back or abandon it.`,
+    about: `Upgrades etcd, ${minors[0]} to ${minors.at(-1)}, one minor and one member at a time. From ${downgradableMinors.join(' and ')}, it can go back as far as 3.5.\n--stop stops a running upgrade. A stopped, halted or paused upgrade holds the lock until you resume, roll back or abandon it.`,
     options: {
       to: { field: 'to', argument: 'X.Y.Z', text: `target release, such as ${latestPatch('3.6')}, 3.6 or latest` },
       'dry-run': dryRun,
@@ -114,12 +114,6 @@ export const operations = {
       'roll-back': action('rollBack', 'reverses the current hop, until the cluster version changes'),
       abandon,
     },
-    destroys: ({ strategy, v2Keys, ignoreV2Clients }) =>
-      [
-        ...(strategy === 'replace' ? ['This terminates the instances, each after its successor has joined.'] : []),
-        ...(v2Keys === 'delete' ? ['An upgrade to 3.6 deletes all keys of the v2 API.'] : []),
-        ...(ignoreV2Clients ? ['Clients of the v2 API fail once it is off.'] : []),
-      ].join(' ') || false,
   },
   restore: {
     machine: 'RestoreKeys',
@@ -172,15 +166,12 @@ export const operations = {
       'dry-run': { ...dryRun, text: 'shows what --put would change, and the space that it needs' },
     },
     destroys: ({ put, onlyMissing, deletedSince, deletedInRevision }) =>
-      put === true &&
-      !onlyMissing &&
-      (deletedSince ?? deletedInRevision) === undefined &&
-      'This overwrites the current values of the keys.',
+      put === true && !onlyMissing && (deletedSince ?? deletedInRevision) === undefined,
   },
   'rotate instances': {
     machine: 'RotateInstances',
     synopsis: '--reason TEXT',
-    about: `Replaces instances one by one: the new member joins before the old one leaves. 'rotate ca' replaces the certificate authority.`,
+    about: `Replaces instances one by one: the new member joins before the old one leaves. 'rotate ca' replaces the CA.`,
     options: {
       reason: { field: 'reason', argument: 'TEXT', text: 'why, for the audit trail' },
       instances: { field: 'instances', argument: 'ID,...', isList: true, text: 'instances to replace (all)' },
@@ -190,25 +181,25 @@ export const operations = {
       'dry-run': dryRun,
       resume,
     },
-    destroys: () => 'This terminates the instances, each after its successor has joined.',
+    destroys: () => true,
   },
   maintain: {
     machine: 'Maintenance',
     synopsis: '[--dry-run]',
     about:
-      'Does now what the maintenance window does: replaces instances with an old image or a scheduled event.\nWith the setting patchEtcd, it also installs patch releases of etcd. After a stop, it lets the windows work again.',
+      'Does the work of the maintenance window now: replaces instances with an old image or a scheduled event.\nWith the setting patchEtcd, it also installs patch releases of etcd. After a stop, it enables the windows again.',
     options: {
       'dry-run': { ...dryRun, text: 'only checks what is pending, and updates the status and the alarm' },
       until: { ...until, text: `${until.text} (in 4 hours)` },
       scheduled: { field: 'scheduled', text: 'works only while the window is open, as the daily start does' },
     },
-    destroys: () => 'This terminates the instances in the steps, each after its successor has joined.',
+    destroys: () => true,
   },
   'rotate ca': {
     machine: 'RotateCertificateAuthority',
     synopsis: '',
     about:
-      'Replaces the certificate authority. Deploy with the next certificateAuthorityGeneration first.\nIf it ends waiting for clients, renew their certificates and run it again.',
+      'Replaces the certificate authority (CA). Deploy with the next certificateAuthorityGeneration first.\nIf it ends waiting for clients, renew their certificates and run it again.',
     options: {
       sign: { field: 'sign', argument: 'whenTrusted|now', text: 'now: does not wait until clients trust the new CA' },
       drop: {
@@ -222,10 +213,7 @@ export const operations = {
       'roll-back': action('rollBack', 'returns to the previous CA, while both are trusted'),
       abandon,
     },
-    destroys: ({ action, sign, drop }) =>
-      sign === 'now' || drop === 'now'
-        ? 'This locks out clients that have not renewed their certificates.'
-        : action === undefined && 'At the end, members no longer accept certificates of the old authority.',
+    destroys: ({ action, sign, drop }) => sign === 'now' || drop === 'now' || action === undefined,
   },
   recover: {
     machine: 'RecoverCluster',
@@ -251,7 +239,7 @@ export const operations = {
       'give-up-region': {
         field: 'giveUpRegion',
         argument: 'REGION',
-        text: 'first gives up this region, which does not answer',
+        text: 'first gives up this region, which is unreachable',
       },
       leases: { field: 'leases', argument: 'keep|revoke', text: 'keeps or revokes all leases (revokes short ones)' },
       ignore: {
@@ -265,15 +253,14 @@ export const operations = {
       },
       'accept-database-file': {
         field: 'acceptDatabaseFile',
-        text: 'with --snapshot: takes a copy of member/snap/db, which can lack the last writes',
+        text: 'with --snapshot: accepts the file member/snap/db of a member, which can lack the last writes',
       },
       confirm: { field: 'confirm', argument: 'CLUSTER', text: 'accepts the loss of writes that a refusal has named' },
       'dry-run': dryRun,
     },
     // For the newest state, `confirm` overrides refusals that the question does not mention.
     implied: (input, confirm) => (isEarlier(input) ? { confirm } : {}),
-    destroys: (input) =>
-      `This stops and replaces all members.${isEarlier(input) ? ' The cluster will not have the writes after that state.' : ''}`,
+    destroys: () => true,
   },
   backup: {
     machine: 'TestRestore',
@@ -318,8 +305,7 @@ export const operations = {
       resume,
       abandon,
     },
-    destroys: ({ to }) =>
-      (to === 'tls' || to === 'plain') && `This locks out clients that use ${to === 'tls' ? 'HTTP' : 'TLS'}.`,
+    destroys: ({ to }) => to === 'tls' || to === 'plain',
   },
   'migrate regions': {
     machine: 'MultiregionMigration',
@@ -342,10 +328,7 @@ export const operations = {
       abandon,
     },
     checkForCluster: (input, { regions }) => readRegionRequest(input, regions.length),
-    destroys({ action, giveUp, leaveRegion }) {
-      if (giveUp) return `This removes the members in ${leaveRegion}, and has no rollback.`;
-      return action !== 'abandon' && 'This terminates the instances of the members that move.';
-    },
+    destroys: ({ action, giveUp }) => giveUp === true || action !== 'abandon',
   },
   adopt: {
     machine: 'AdoptCluster',
@@ -372,10 +355,7 @@ export const operations = {
       abandon,
       finish: action('finish', 'terminates the old instances, after the confirmation'),
     },
-    destroys: ({ action, confirm }) =>
-      (action === 'rollBack' && 'This removes the new members.') ||
-      (action === 'finish' && 'This terminates the old instances.') ||
-      (confirm !== undefined && 'This removes the old members, which cannot be undone.'),
+    destroys: ({ action, confirm }) => action === 'rollBack' || action === 'finish' || confirm !== undefined,
   },
 } as const satisfies Readonly<Record<string, Operation>>;
 

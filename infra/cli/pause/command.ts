@@ -14,8 +14,8 @@ const exitCodes =
 const usages = {
   pause: `Usage: ${commandLine('pause')} --reason TEXT [options]
 
-Pauses what the agents do to running members by themselves: restarts, moves of the leadership, replacements,
-defragmentation and their own updates, and the maintenance window. What keeps the data safe continues.
+Pauses automatic repair of running members: restarts, leadership transfers and replacements. It also pauses
+defragmentation, updates of the agents, and the maintenance window. What keeps the data safe continues.
 So does a running operation, such as an upgrade: the command prints how to stop it.
 The pause ends by itself, or with 'resume'. '${commandLine('runbook')} paused' has the details.
 ${exitCodes}
@@ -60,7 +60,8 @@ export function parse(args: readonly string[], name: string): Invocation {
         const { changePause } = await import('./changePause.ts');
         const change = await changePause({ instanceIds, minutes, reason }, outputs);
         const exitCode = change.unconfirmed.length === 0 ? 0 : 1;
-        return print(json ? jsonText(change) : describeChange(change, isPause, resume), exitCode);
+        const text = describeChange(change, isPause, resume, (...words) => commandFor(of, ...words));
+        return print(json ? jsonText(change) : text, exitCode);
       }),
   };
 }

@@ -2,7 +2,8 @@
 
 import { describePause, type ScopedPause } from '#model/record/pause.ts';
 import { isOwnStep } from '../../../tasks/executions/decide/executionNames.ts';
-import { formatStopCommand } from '../executions/names.ts';
+import { isExecution } from '../executions/names.ts';
+import { listWayLines, type Typed, toStop } from '../operations/advice.ts';
 
 /** What `--json` prints. */
 export interface PauseChange {
@@ -17,7 +18,7 @@ export interface PauseChange {
 }
 
 /** @param resume the command that ends the pause */
-export function describeChange(change: PauseChange, isPause: boolean, resume: string): string {
+export function describeChange(change: PauseChange, isPause: boolean, resume: string, typed: Typed): string {
   const { changed, pauses, confirmed, unconfirmed } = change;
   const ended = changed.map(({ instanceId }) => `The pause of ${instanceId ?? 'the cluster'} has ended.`);
   return [
@@ -25,20 +26,20 @@ export function describeChange(change: PauseChange, isPause: boolean, resume: st
     ...pauses.map((pause) => `Paused: ${describePause(pause)}`),
     ...(changed.length > 0 && confirmed.length > 0 ? [`Confirmed by the agents of ${confirmed.join(', ')}.`] : []),
     ...unconfirmed.map(({ instanceId, reason }) => `Not confirmed by ${instanceId}: ${reason}`),
-    ...describeOperation(change),
+    ...describeOperation(change, typed),
     ...(pauses.length > 0 ? [`To end it early: ${resume}`] : []),
     '',
   ].join('\n');
 }
 
-function describeOperation({ operation }: PauseChange): readonly string[] {
+function describeOperation({ operation }: PauseChange, typed: Typed): readonly string[] {
   if (operation === undefined) return [];
   if (operation === 'unknown')
     return ['Warning: a running operation continues. Run status to see whether there is one.'];
   const { machine, execution } = operation;
   const howFar = isOwnStep(execution) ? 'at least with its current step' : 'also on paused members';
   return [
-    `Warning: ${machine} is running, and continues ${howFar}. To stop it, use the console or the page, or run`,
-    `  ${formatStopCommand(execution)}`,
+    `Warning: ${machine} is running, and continues ${howFar}.`,
+    ...listWayLines(isExecution(execution) ? [toStop(execution)] : [], typed),
   ];
 }

@@ -47,7 +47,7 @@ async function readOperatedCluster(outputs: Outputs): Promise<OperatedCluster> {
   const settings = await readItemOf(new DynamoDBClient({}), output(outputs, 'TableName'), cluster, 'settings');
   if (settings === null)
     throw new Error(
-      'the cluster record lacks the settings: change recordTtlSeconds and deploy, which writes them again',
+      'the DynamoDB table lacks the settings: change recordTtlSeconds and deploy, which writes them again',
     );
   const others = settings.regions?.slice(1).map(({ region }) => region) ?? [];
   return { cluster, partition, account, regions: [home, ...others], hostedZoneId: settings.hostedZone.id };

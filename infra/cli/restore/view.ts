@@ -1,22 +1,31 @@
-/** The plan and the outcome of `restore` on a terminal. They name keys, and show no value. */
+/** The plan and the outcome of `restore`. They name keys, and show no value. */
 
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
+import type { KeyList } from '#model/data/restoredKeys.ts';
 import { spaceText } from '#model/data/spaceForKeys.ts';
-import { quote, quoteText } from '#model/reports/usersText.ts';
+import { encodeUtf8, quote, quoteText } from '#model/reports/usersText.ts';
 import type { PutKeys } from '../../../agent/protocol/recovery.ts';
+import { describeTooLarge, explainSkippedLeases } from '../../../tasks/recovery/decide/keysSummary.ts';
 import type { ExportedSnapshot, RestoredKeys } from '../../../tasks/recovery/tasks.ts';
 import { sizeText } from '../archive/text.ts';
 import { optionWords } from '../operations/advice.ts';
 import type { Context } from '../operations/views/view.ts';
-import { labelledLines, type Outcome, type Plan, paragraphs, planLines, sentence } from '../shared/form.ts';
+import {
+  type Advice,
+  labelledLines,
+  type Outcome,
+  type Plan,
+  paragraphs,
+  planLines,
+  sentence,
+} from '../shared/form.ts';
 import { bytesText, countText, table } from '../shared/text.ts';
-import { listNamedKeys, listRemarks } from './text.ts';
 
-export type Restored = (RestoredKeys | ExportedSnapshot) & { readonly put?: PutKeys };
+export type Restored = (RestoredKeys | ExportedSnapshot) & Advice & { readonly put?: PutKeys };
 
 /** Says which state the keys have. */
-export function describeOrigin({ at, deletedSince, deletedInRevision }: Restored): string {
+function describeOrigin({ at, deletedSince, deletedInRevision }: Restored): string {
   if (deletedInRevision !== undefined) return `deleted in revision ${deletedInRevision}`;
   return deletedSince === undefined ? `as of ${at}` : `deleted from ${deletedSince} to ${at}`;
 }
@@ -43,6 +52,7 @@ export function restorePlan(planned: Restored, context: Context, beforeMs: numbe
         )
       : [],
     warnings: [...(planned.warnings ?? []), ...(put?.warnings ?? []), ...(put ? listRemarks(put) : [])],
+    ways: planned.ways,
     changes: describeChanges(planned),
     lost: [
       mayOverwrite
@@ -102,6 +112,16 @@ function namedKeyLines(put: PutKeys): readonly string[] {
   );
 }
 
+/** Returns the keys that a list of the result names, with one character for each byte. */
+function listNamedKeys(put: PutKeys, list: KeyList): readonly string[] {
+  return put[`${list}Base64`]?.map((key) => atob(key)) ?? put[list]?.map(encodeUtf8) ?? [];
+}
+
+/** Returns how the skipped keys can return. After a write, the command ends with the advice for large keys. */
+function listRemarks(put: PutKeys): readonly string[] {
+  return [explainSkippedLeases(put), put.dryRun ? describeTooLarge(put) : null].filter((one) => one !== null);
+}
+
 function keyLines(heading: string, first: readonly string[], count: number): readonly string[] {
   if (first.length === 0) return [];
   return [
@@ -123,7 +143,7 @@ interface Ending extends Context {
 export function restoreOutcome(restored: Restored, ending: Ending): Outcome {
   const { cluster, file, listing, beforeMs } = ending;
   const { at, put } = restored;
-  const warnings = ['Warning', (restored.warnings ?? []).map(sentence)] as const;
+  const warnings = ['Warning', [...(restored.warnings ?? []), ...(put?.warnings ?? [])].map(sentence)] as const;
   if (!('keys' in restored))
     return {
       details: labelledLines([warnings]),

@@ -75,11 +75,13 @@ export function awaitEnd(progress: Progress, executionArn: string, see?: SeeEven
   );
 }
 
-/** @throws Error with the execution and its cause */
+/** @throws Error with the execution and its cause in the message, and the name of its error as `cause` */
 export async function awaitSuccess(progress: Progress, executionArn: string, see?: SeeEvent): Promise<void> {
   const { status, error, cause } = await awaitEnd(progress, executionArn, see);
   if (status !== 'SUCCEEDED')
-    throw new Error(`the execution ${executionArn} ended with ${error ?? status}: ${cause ?? 'no cause'}`);
+    throw new Error(`the execution ${executionArn} ended with ${error ?? status}: ${cause ?? 'no cause'}`, {
+      cause: error,
+    });
 }
 
 /** Returns the instances that are in service in any region. */

@@ -18,7 +18,7 @@ const changes = 3;
 export async function measurePropagation(cluster: Cluster): Promise<string> {
   const client = new Route53Client(patient);
   const zone = (await readItem('settings'))?.hostedZone;
-  if (zone === undefined) throw new Error('the cluster record lacks the settings');
+  if (zone === undefined) throw new Error('the DynamoDB table lacks the settings');
   const HostedZoneId = zone.id;
   const first = { HostedZoneId, StartRecordName: zone.name, StartRecordType: 'SOA', MaxItems: 1 } as const;
   const [soa] = (await client.send(new ListResourceRecordSetsCommand(first))).ResourceRecordSets ?? [];

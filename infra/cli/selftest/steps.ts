@@ -117,11 +117,11 @@ async function restore(cluster: Cluster): Promise<string> {
     operate(cluster, 'RecoverCluster', request).then(
       () => null,
       // The plan refuses a time that is not in the archive yet, and changes nothing.
-      (error: Error) => (error.message.includes('the archive has no state of') ? error.message : Promise.reject(error)),
+      (error: Error) => (error.cause === 'PreflightFailed' ? error.message : Promise.reject(error)),
     ),
   );
   const intact = await expectIntact(cluster);
   await expectKeys(cluster, recent, 'unchanged');
   await expectKeys(cluster, later, 'created');
-  return `restored ${request.to} from the log, without the ${2 * keysEach} later writes; ${intact}`;
+  return `restored ${request.to} from the WAL, without the ${2 * keysEach} later writes; ${intact}`;
 }

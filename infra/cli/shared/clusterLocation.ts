@@ -80,5 +80,7 @@ export function locationArguments(location: ClusterLocation): readonly string[] 
 
 /** Returns a command for the same cluster, to paste into a shell. */
 export function commandFor(location: ClusterLocation, command: string, ...options: readonly string[]): string {
-  return `${commandLine(command)} ${shellWords([...locationArguments(location), ...options])}`.trimEnd();
+  // `status` can ask another region of the cluster.
+  const of = 'stack' in location && options.includes('--region') ? { ...location, region: null } : location;
+  return `${commandLine(command)} ${shellWords([...locationArguments(of), ...options])}`.trimEnd();
 }

@@ -3,13 +3,17 @@
 import { classifyFailedCall } from '#model/reports/failedCalls.ts';
 import { Fault, formatFault } from '#model/reports/faults.ts';
 import { preventExitDeadlock } from '../../../agent/host/exitDeadlock.ts';
+import { listWayLines } from '../operations/advice.ts';
+import { type ClusterLocation, commandFor, defaultDataFolder } from './clusterLocation.ts';
 import { say } from './invocation.ts';
 
 const exitCodeOf = (error: Error) => (error instanceof Fault && error.name === 'InvalidInput' ? 2 : 1);
 
+export const lacksRegion = (error: Error): boolean => /Region is missing/.test(error.message);
+
 /** The messages of the AWS SDK do not know the options. */
 function findRemedy(error: Error): string | undefined {
-  if (/Region is missing/.test(error.message)) return 'Add --region NAME, or set AWS_REGION';
+  if (lacksRegion(error)) return 'Add --region NAME, or set AWS_REGION';
   if (classifyFailedCall(error) !== 'noCredentials') return undefined;
   return lacksSts(error)
     ? "STS does not answer. A profile with role_arn calls STS in the profile's own region, whatever --region says: if that region is lost, use a profile with another region"
@@ -20,10 +24,14 @@ function lacksSts(error: Error): boolean {
   return error.cause instanceof Error && (classifyFailedCall(error.cause) === 'unreachable' || lacksSts(error.cause));
 }
 
-function describeFailure(error: Error): string {
+/** `withCluster` notes the cluster in a fault, for the commands of its ways out. */
+function describeFailure(error: Error & { readonly location?: ClusterLocation }): string {
+  const { location = { data: defaultDataFolder } } = error;
+  if (!(error instanceof Fault)) return error.message;
+  const { code, ways = [] } = error.facts;
   // The runbook's section on invalid input is about the state machines.
-  if (!(error instanceof Fault) || error.name === 'InvalidInput') return error.message;
-  return formatFault({ text: error.message, ...error.facts });
+  const text = error.name === 'InvalidInput' ? error.message : formatFault({ text: error.message, code });
+  return [text, ...listWayLines(ways, (...words) => commandFor(location, ...words))].join('\n');
 }
 
 export function errorText(error: Error): string {

@@ -1,15 +1,22 @@
 /**
- * The one form of all output on a terminal. A plan ends with what changes, what is lost and how to undo it, because the
+ * The one form of all plans and results. A plan ends with what changes, what is lost and how to undo it, because the
  * question follows. An outcome ends with its result, in one line.
  */
 
-export interface Plan {
+import type { WayOut } from '#model/reports/wayOut.ts';
+
+/** What every plan and result of a state machine can have. */
+export interface Advice {
+  readonly warnings?: readonly string[] | undefined;
+  readonly ways?: readonly WayOut[] | undefined;
+}
+
+export interface Plan extends Advice {
   /** Continues "Plan: ", such as `replace 3 instances of cluster orders`. */
   readonly title: string;
   readonly steps: readonly string[];
   /** Lines below the steps, as they are. */
   readonly details?: readonly string[];
-  readonly warnings?: readonly string[] | undefined;
   /** Sentences, as in the next two. A command to paste is an item of its own. */
   readonly changes: readonly string[];
   readonly lost: readonly string[];
@@ -25,21 +32,26 @@ export interface Outcome {
 
 export const dryRunResult = 'Dry run: nothing was changed. Run the command without --dry-run to do this.';
 
-export function planLines({ title, steps, details = [], warnings = [], changes, lost, undo }: Plan): readonly string[] {
+/** @param wayLines the plan's ways out, which stand below its warnings */
+export function planLines(plan: Plan, wayLines: readonly string[] = []): readonly string[] {
+  const { title, steps, details = [], warnings = [], changes, lost, undo } = plan;
   return paragraphs(
     [`Plan: ${title}`, ...steps.flatMap((step, at) => wrapped(`  ${at + 1}. `, sentence(step)))],
     details,
-    labelledLines([
-      ['Warning', warnings.map(sentence)],
-      ['Changes', changes],
-      ['Lost', lost],
-      ['Undo', undo],
-    ]),
+    [
+      ...labelledLines([['Warning', warnings.map(sentence)]]),
+      ...wayLines,
+      ...labelledLines([
+        ['Changes', changes],
+        ['Lost', lost],
+        ['Undo', undo],
+      ]),
+    ],
   );
 }
 
-export function planText(plan: Plan): string {
-  return `\n${planLines(plan).join('\n')}\n`;
+export function planText(plan: Plan, wayLines?: readonly string[]): string {
+  return `\n${planLines(plan, wayLines).join('\n')}\n`;
 }
 
 export function outcomeText({ details = [], result }: Outcome): string {
@@ -81,9 +93,12 @@ export function sentence(clause: string): string {
 /** Longer lines are hard to read, also in a wide window. */
 const mostColumns = 120;
 
-/** Breaks a text into lines that fit the terminal. The first has the prefix, and the others are indented as far. */
+/**
+ * Breaks a text into lines that fit the terminal. The first has the prefix, and the others are indented as far.
+ * Without a terminal, the text stays one line, which a search in a log finds.
+ */
 export function wrapped(prefix: string, text: string): readonly string[] {
-  if (hasCommand.test(text)) return [`${prefix}${text}`];
+  if (!(process.stdout.isTTY || process.stderr.isTTY) || hasCommand.test(text)) return [`${prefix}${text}`];
   const columns = Math.min(mostColumns, process.stdout.columns || process.stderr.columns || mostColumns);
   const lines: string[] = [];
   for (const word of text.split(' ')) {

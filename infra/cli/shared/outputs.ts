@@ -26,7 +26,7 @@ export async function withCluster<T>(location: ClusterLocation, work: (outputs: 
     say(`Cluster ${output(outputs, 'ClusterName')}: ${place}`);
     return await work(outputs);
   } catch (error) {
-    throw explained(error as Error, location);
+    throw Object.assign(explained(error as Error, location), { location });
   }
 }
 

@@ -1,4 +1,4 @@
-/** Chooses between the form for people and the text that scripts read, which does not change between releases. */
+/** Tells a person from a script, for the few outputs that scripts read: the status, the logs, and restored keys. */
 import { type Outcome, outcomeText } from './form.ts';
 import { print } from './invocation.ts';
 

@@ -1,15 +1,14 @@
 /** `etcd-appliance unlock`: releases the lock of an operation that has ended. */
 import { clusterOptions, clusterUsage, locationOf } from '../shared/clusterLocation.ts';
 import { yesOption } from '../shared/confirm.ts';
-import { dryRunResult } from '../shared/form.ts';
+import { dryRunResult, outcomeText } from '../shared/form.ts';
 import { type Invocation, jsonText, print, printing } from '../shared/invocation.ts';
 import { commandLine, valuesOf } from '../shared/options.ts';
 import { useForTasks, withCluster } from '../shared/outputs.ts';
-import { printOutcome } from '../shared/terminal.ts';
 
 const usage = `Usage: ${commandLine('unlock')} [options]
 
-Releases the operation lock, which a halted operation keeps. It says first what that operation leaves unfinished.
+Releases the operation lock, which a halted operation keeps. It first shows what that operation leaves unfinished.
 It refuses while the execution runs. The audit trail records who released the lock.
 Exit code: 0 if the lock is free, or could be with --dry-run; 1 if it stays held; 2 for invalid options or without consent.
 
@@ -30,12 +29,9 @@ export function parse(args: readonly string[]): Invocation {
       withCluster(of, async (outputs) => {
         useForTasks(outputs);
         const result = await (await import('./unlock.ts')).unlock({ of, reason, yes, dryRun }, outputs);
-        const unchanged = result.lock === null ? 'The lock is free already.' : 'Dry run: nothing was changed.';
         if (json) return print(jsonText(result));
-        if (result.released) return printOutcome('The lock is released.\n', { result: 'Released: the lock is free.' });
-        return printOutcome(`${unchanged}\n`, {
-          result: result.lock === null ? 'Nothing to do: the lock is free already.' : dryRunResult,
-        });
+        const unchanged = result.lock === null ? 'Nothing to do: the lock is free already.' : dryRunResult;
+        return print(outcomeText({ result: result.released ? 'Released: the lock is free.' : unchanged }));
       }),
   };
 }

@@ -3,14 +3,15 @@
 import { isDeepStrictEqual } from 'node:util';
 import { SFNClient } from '@aws-sdk/client-sfn';
 import type { LockRecord } from '#model/record/record.ts';
+import { Fault } from '#model/reports/faults.ts';
 import { hasEnded } from '../../../tasks/aws/executions.ts';
 import { readItem } from '../../../tasks/aws/record.ts';
 import { freeLock } from '../../../tasks/steps/underLock.ts';
 import { rebalancingWarning } from '../../../tasks/upgrade/decide/hop.ts';
 import { callerArn } from '../clientCertificate/ask.ts';
-import { historyOf } from '../executions/follow.ts';
-import { formatStopCommand } from '../executions/names.ts';
-import { startedExecution } from '../executions/nested.ts';
+import { isExecution } from '../executions/names.ts';
+import { listNested } from '../executions/nested.ts';
+import { toStop } from '../operations/advice.ts';
 import { readWayLines } from '../operations/waysOut.ts';
 import { type ClusterLocation, commandFor } from '../shared/clusterLocation.ts';
 import { confirm } from '../shared/confirm.ts';
@@ -36,11 +37,11 @@ interface Unlocked {
 const leftBy: Readonly<Record<string, string>> = {
   RollingUpgrade: `Members keep their releases, which can differ, and ${rebalancingWarning}. The upgrade can no longer be resumed, rolled back or abandoned, and other operations can refuse until a new upgrade has ended.`,
   RotateInstances:
-    "Instances that were not replaced stay. The leader's agent resumes the group's processes. The desired capacity can be one above the number of members, until another rotation ends.",
+    "Instances that were not replaced stay. The leader's agent resumes the processes of the Auto Scaling group. The desired capacity can be one above the number of members, until another rotation ends.",
   RecoverCluster:
-    'The recovery can no longer be resumed. Stored data stays in the bucket. If stopped members do not start, run sudo systemctl restart etcd-agent on each. If they are terminated, recover again.',
+    'The recovery can no longer be resumed. The saved data of the members stays in the bucket. If stopped members do not start, run sudo systemctl restart etcd-agent on each. If they are terminated, recover again.',
   MigrateToTls: 'Each member keeps serving HTTP, TLS or both, until another migration ends.',
-  RotateCertificateAuthority: 'Members can trust two authorities, until another rotation ends.',
+  RotateCertificateAuthority: 'Members can trust two CAs, until another rotation ends.',
   MultiregionMigration:
     'Members stay in their regions, and an instance that has not joined stays too. Set regions to the actual numbers before you deploy.',
   AdoptCluster: 'Old and new members stay, and other operations refuse until the adoption has ended.',
@@ -81,17 +82,12 @@ export async function unlock({ of, reason, yes, dryRun }: UnlockOptions, outputs
 
 /** Step Functions stops a nested execution only on a best-effort basis (its guide: Run a Job). */
 async function refuseWhileRunning(holder: string): Promise<void> {
-  // A holder that an operator wrote by hand is no execution.
-  if (!/^arn:[^:]+:states:[^:]+:\d+:execution:/.test(holder)) return;
+  if (!isExecution(holder)) return;
   const refuse = async (execution: string) => {
     if (await hasEnded(execution)) return;
-    const stop = formatStopCommand(execution);
-    throw new Error(`${execution} is running, so the lock stays held. Wait until it ends, or stop it:\n  ${stop}`);
+    const text = `${execution} is running, so the lock stays held. Wait until it ends, or stop it`;
+    throw new Fault('LockHeld', { text, ways: [toStop(holder)] });
   };
   await refuse(holder);
-  const history = await historyOf(new SFNClient({}), holder).catch((error: Error) => {
-    if (error.name === 'ExecutionDoesNotExist') return [];
-    throw error;
-  });
-  for (const nested of history.flatMap((event) => startedExecution(event) ?? [])) await refuse(nested);
+  for (const nested of await listNested(new SFNClient({}), holder)) await refuse(nested);
 }

@@ -4,8 +4,7 @@ import type { Loss, NextMember } from '../../../tasks/sharedTasks.ts';
 import { directionWords, findDirection } from '../../../tasks/upgrade/decide/direction.ts';
 import type { BakeCheck } from '../../../tasks/upgrade/tasks.ts';
 import { anyMemberUpgrade, bakeStates, lossStates, stateNames } from '../../../workflows/states/stateNames.ts';
-import { bytesText } from '../shared/text.ts';
-import { planText } from './plan.ts';
+import { aboutText, bytesText, countText } from '../shared/text.ts';
 import { currentHop, currentMember, type Progress } from './progress.ts';
 import { isCaught, pauseSeconds, type Step } from './steps.ts';
 import { describeHop } from './way.ts';
@@ -57,7 +56,7 @@ export const enteredNews: Readonly<Record<string, Text>> = {
   [stateNames.backUpCluster]: (_, { state, data }) =>
     (data.backups as readonly unknown[]).length > 0 ? `  ${state}` : null,
   [lossStates.question]: (_, { data }) => (data.loss as Partial<Loss>).summary ?? null,
-  [lossStates.plan]: () => 'The cluster has its full strength: planning again',
+  [lossStates.plan]: () => 'All members are healthy voters again: planning the rest',
   [bakeStates.wait]: ({ doingSinceMs }, { atMs, data }) =>
     doingSinceMs === atMs ? `  ${(data.bake as BakeCheck).summary}` : null,
   [stateNames.pauseBeforeMember]: paused,
@@ -66,7 +65,9 @@ export const enteredNews: Readonly<Record<string, Text>> = {
 
 /** Texts for the result of a state. */
 export const leftNews: Readonly<Record<string, Text>> = {
-  [stateNames.planUpgrade]: ({ plan }) => plan && planText(plan),
+  [stateNames.planUpgrade]: ({ plan }) =>
+    plan &&
+    `Plan: cluster ${plan.cluster} from ${plan.from} to ${plan.to} in ${countText(plan.hops.length, 'hop')}, about ${aboutText(plan.estimatedSeconds * 1_000)}`,
   [bakeStates.check]: ({ doing }, { data }) => {
     const { isOver, summary } = data.bake as BakeCheck;
     return isOver && doing === bakeStates.wait ? `  ${summary}` : null;

@@ -1,7 +1,7 @@
 /** Derives the progress of an upgrade from the history of its execution and of the nested hops. Pure. */
 
 import type { NextMember } from '../../../tasks/sharedTasks.ts';
-import type { Hop, NextHop, UpgradePlan, UpgradeReport } from '../../../tasks/upgrade/tasks.ts';
+import type { Hop, NextHop, UpgradePlan } from '../../../tasks/upgrade/tasks.ts';
 import {
   anyMemberUpgrade,
   bakeStates,
@@ -14,10 +14,12 @@ import {
   redriveStates,
   stateNames,
 } from '../../../workflows/states/stateNames.ts';
+import type { Advice } from '../shared/form.ts';
 import { applyStep, followPlan, type MemberReport, setRelease } from './members.ts';
 import { isCaught, pauseSeconds, type Step } from './steps.ts';
 
-export interface Progress {
+/** The warnings and the ways out are those of the result. */
+export interface Progress extends Advice {
   /** Null until the plan is made. */
   readonly plan: UpgradePlan | null;
   /** The members of that plan, and what has become of them. */
@@ -36,8 +38,6 @@ export interface Progress {
   readonly doingSinceMs: number;
   /** Final state of the machine, if it was reached. */
   readonly outcome: Outcome | null;
-  /** Of the result. Absent if there are none. */
-  readonly warnings?: readonly string[];
 }
 
 export type Outcome = 'upgraded' | 'unchanged' | 'paused' | 'abandoned' | 'halted' | 'refused';
@@ -95,6 +95,11 @@ export const outcomes: Readonly<Record<string, Outcome>> = {
 
 type Advance = (progress: Progress, step: Step) => Progress;
 
+const addAdvice: Advance = (progress, { data }) => {
+  const { warnings, ways } = (data.report ?? {}) as Advice;
+  return { ...progress, ...(warnings && { warnings }), ...(ways && { ways }) };
+};
+
 /** Changes of the progress by the name of the entered state. */
 export const entered: Readonly<Record<string, Advance>> = {
   [stateNames.upgradeByOneHop]: (progress, { atMs, data }) => {
@@ -117,10 +122,8 @@ export const entered: Readonly<Record<string, Advance>> = {
     ...progress,
     backup: { ...progress.backup, beganAtMs: atMs, runs: true },
   }),
-  [stateNames.clusterUpgraded]: (progress, { data }) => {
-    const { warnings } = (data.report ?? {}) as Partial<UpgradeReport>;
-    return { ...progress, ...(warnings && { warnings }) };
-  },
+  [stateNames.clusterUpgraded]: addAdvice,
+  [stateNames.upgradeAbandoned]: addAdvice,
   [stateNames.addInstance]: (progress, { atMs, data }) =>
     withMember(progress, begunMember((data.next as { old: string }).old, false, atMs)),
 };

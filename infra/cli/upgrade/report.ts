@@ -1,13 +1,15 @@
 /** Creates the report of an upgrade, as printed by `--json`. Pure. */
+
 import { getHeading } from '#model/reports/codes.ts';
 import type { FaultFacts } from '#model/reports/faults.ts';
 import type { Hop, UpgradePlan } from '../../../tasks/upgrade/tasks.ts';
 import type { Ended } from '../executions/follow.ts';
 import { describeEnd } from '../operations/failure.ts';
+import type { Advice } from '../shared/form.ts';
 import { type MemberReport, setRelease } from './members.ts';
 import { currentMember, type Outcome, type Progress } from './progress.ts';
 
-export interface Report {
+export interface Report extends Advice {
   readonly execution: string;
   /** Status of the execution. */
   readonly status: string;
@@ -20,8 +22,6 @@ export interface Report {
   readonly hops: readonly HopReport[];
   /** Null if the upgrade succeeded. */
   readonly failure: Failure | null;
-  /** Absent if there are none. */
-  readonly warnings?: readonly string[];
 }
 
 export interface HopReport {
@@ -74,6 +74,7 @@ export function reportOf(execution: string, progress: Progress, ended: Ended, to
     })),
     failure: succeeded ? null : failureOf(progress, ended, outcome === 'halted'),
     ...(progress.warnings && { warnings: progress.warnings }),
+    ...(progress.ways && { ways: progress.ways }),
   };
 }
 

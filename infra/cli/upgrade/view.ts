@@ -1,20 +1,29 @@
-/** The plan and the outcome of `upgrade` on a terminal. */
+/** The plan and the outcome of `upgrade`. */
 import { sizeText } from '#model/data/volumeSpace.ts';
+import { describeLost } from '../../../tasks/cluster/decide/fullStrength.ts';
 import { directionWords, findDirection, isIdle } from '../../../tasks/upgrade/decide/direction.ts';
 import { changesMinor, selectChanged } from '../../../tasks/upgrade/decide/hop.ts';
 import { onlyTurnsV2ApiOn } from '../../../tasks/upgrade/decide/v2Api.ts';
 import { canReturn } from '../../../tasks/upgrade/decide/wayBack.ts';
-import type { Gate, UpgradePlan } from '../../../tasks/upgrade/tasks.ts';
-import type { Typed } from '../operations/advice.ts';
+import type { Gate, Hop, UpgradePlan } from '../../../tasks/upgrade/tasks.ts';
+import type { Origin, Typed } from '../operations/advice.ts';
 import { causeLines, failureResult } from '../operations/failure.ts';
 import type { Input } from '../operations/table.ts';
 import { waysOutLines } from '../operations/text.ts';
 import { abandonedOutcome, abandonmentPlan, lostWithInstances } from '../operations/views/view.ts';
-import { dryRunResult, labelledLines, type Outcome, type Plan, paragraphs, sentence } from '../shared/form.ts';
-import { aboutText, countText, durationText } from '../shared/text.ts';
-import { hopText, isAbandonment } from './plan.ts';
-import type { Report } from './report.ts';
-import { changeLines } from './reportText.ts';
+import {
+  type Advice,
+  dryRunResult,
+  labelledLines,
+  type Outcome,
+  type Plan,
+  paragraphs,
+  sentence,
+} from '../shared/form.ts';
+import { aboutText, countText, durationText, table } from '../shared/text.ts';
+import type { MemberReport } from './members.ts';
+import type { HopReport, Report } from './report.ts';
+import { describeHop } from './way.ts';
 
 export function idleOutcome({ cluster, to, warnings = [] }: UpgradePlan): Outcome {
   return {
@@ -23,9 +32,10 @@ export function idleOutcome({ cluster, to, warnings = [] }: UpgradePlan): Outcom
   };
 }
 
-export function upgradePlan(plan: UpgradePlan, input: Input, typed: Typed): Plan {
-  const { cluster, from, to, hops, lastBackup, estimatedSeconds, resumedFrom, space, warnings } = plan;
-  if (isAbandonment(plan)) return { ...abandonmentPlan('upgrade', cluster), warnings };
+export function upgradePlan(plan: UpgradePlan & Advice, input: Input, typed: Typed): Plan {
+  const { cluster, from, to, hops, lastBackup, estimatedSeconds, resumedFrom, space, warnings, ways } = plan;
+  // The plan to abandon an upgrade does not ask the members.
+  if (plan.order.length === 0) return { ...abandonmentPlan('upgrade', cluster), warnings, ways };
   const [first] = hops;
   const isRollBack = first?.kind === 'rollBack';
   const way = isRollBack ? `roll back cluster ${cluster} to etcd ${to}` : wayText(plan);
@@ -34,7 +44,7 @@ export function upgradePlan(plan: UpgradePlan, input: Input, typed: Typed): Plan
   const which = isRollBack ? ` with etcd ${first.from}` : '';
   const changes = {
     inPlace: `The members${which} restart one at a time, and then run etcd ${to}. ${duration}`,
-    replace: `Each instance${which} is terminated after its successor with etcd ${to} has joined. The cluster keeps serving. ${duration}`,
+    replace: `Each instance${which} is terminated after its replacement with etcd ${to} has joined. The cluster keeps serving. ${duration}`,
     unknown: `The members change to etcd ${to} one at a time, with the strategy with which the upgrade began.`,
   };
   const next = hops.some(changesMinor)
@@ -68,6 +78,7 @@ export function upgradePlan(plan: UpgradePlan, input: Input, typed: Typed): Plan
       ],
     ]),
     warnings,
+    ways,
     changes: [changes[strategy]],
     lost: lost.length > 0 ? lost : [strategy === 'inPlace' ? 'Nothing.' : 'No key.'],
     undo: isRollBack ? [typed('upgrade', '--to', first.from)] : from === to ? ['Not needed.'] : undoOf(plan, typed),
@@ -81,19 +92,31 @@ export function needsConsent(plan: UpgradePlan, input: Input): boolean {
   return deletesKeys || cutsOffClients || (plan.hops.length > 0 && findStrategy(plan, input) !== 'inPlace');
 }
 
-/** A plan lacks the strategy, and so can the input of an upgrade that is resumed, or only watched. */
+/** A plan lacks the strategy, and so can the input of an upgrade that is resumed. */
 function findStrategy({ hops: [first] }: UpgradePlan, input: Input): 'inPlace' | 'replace' | 'unknown' {
   if (first?.kind === 'rollBack') return first.replaces ? 'replace' : 'inPlace';
   if (input.to === undefined && input.strategy === undefined) return 'unknown';
   return input.strategy === 'replace' ? 'replace' : 'inPlace';
 }
 
-/** A gate's reason is only the danger that it averts, which would hide what the plan loses. A pipe gets the reasons. */
+/** A gate's reason is only the danger that it averts, which would hide what the plan loses. */
 function describeGates(gates: readonly Gate[]): readonly string[] {
   const met = gates.filter(({ state }) => state === 'met').length;
   return gates.length === 0
     ? []
     : [`Conditions of etcd: ${met} met, ${gates.length - met} handled by the upgrade itself. --json lists them.`];
+}
+
+function hopText(hop: Hop): string {
+  const { v2Api, turnsV2Api, deletesV2Keys, raftSnapshot } = hop;
+  return [
+    describeHop(hop),
+    ...(hop.replaces ? ['with new instances'] : []),
+    ...(deletesV2Keys ? ['v2 keys deleted'] : []),
+    ...(v2Api ? ['with the v2 API on'] : []),
+    ...(turnsV2Api === 'off' ? ['with the v2 API off'] : []),
+    ...(raftSnapshot ? ['then a raft snapshot on every member'] : []),
+  ].join(', ');
 }
 
 function wayText(plan: UpgradePlan): string {
@@ -115,19 +138,52 @@ function undoOf(plan: UpgradePlan, typed: Typed): readonly string[] {
   ];
 }
 
-export function upgradeOutcome(report: Report, typed: Typed, ways: readonly string[] = [], input: Input = {}): Outcome {
+export function upgradeOutcome(
+  report: Report,
+  typed: Typed,
+  ways: readonly string[] = [],
+  origin: Origin = {},
+): Outcome {
   const { plan, failure } = report;
   if (failure === null && plan !== null && isIdle(plan)) return idleOutcome(plan);
   return {
     details: paragraphs(
       changeLines(report),
       failure
-        ? causeLines({ ...failure, status: report.status, member: undefined }, typed, { name: 'upgrade', input })
+        ? causeLines({ ...failure, status: report.status, member: undefined }, typed, origin, failure.runbook)
         : [],
       waysOutLines(ways),
     ),
     result: resultOf(report),
   };
+}
+
+function changeLines({ outcome, members, hops, warnings = [] }: Report): readonly string[] {
+  return [
+    ...(members.length === 0 || outcome === 'unchanged' || outcome === 'refused'
+      ? []
+      : ['Members, before and after', ...table(members.map(memberRow))]),
+    ...(hops.length === 0 ? [] : ['Hops', ...table(hops.flatMap(hopRows))]),
+    ...warnings.map((warning) => `Warning: ${warning}`),
+  ];
+}
+
+function memberRow({ member, before, after, newMember, lost }: MemberReport): readonly string[] {
+  const remarks = [lost && describeLost(lost), newMember && `now ${newMember}`];
+  return [member, before, '->', after, remarks.filter(Boolean).join(', ')];
+}
+
+function hopRows(hop: HopReport): readonly (readonly string[])[] {
+  const { number, of, tookMs, members } = hop;
+  return [
+    [`${number} of ${of}`, describeHop(hop), tookMs === null ? 'not ended' : durationText(tookMs)],
+    ...members.map((one) => [
+      '',
+      one.member,
+      durationText(one.tookMs),
+      one.downMs === null ? 'replaced' : `${one.downMs} ms without etcd`,
+    ]),
+  ];
 }
 
 function resultOf({ outcome, plan, hops, tookMs }: Report): string {

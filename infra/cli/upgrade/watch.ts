@@ -26,12 +26,12 @@ const intervalMs = 1000;
 /** Steps after which the remaining time is shown. */
 const milestones = new Set([stateNames.upgradeByOneHop, anyMemberUpgrade, stateNames.recordReplacement]);
 
-/** @param planOnTerminal returns what a terminal gets in place of the plan's line, or null for nothing */
+/** @param describePlan returns what is shown in place of the plan's line, or null for nothing */
 export async function watchUpgrade(
   states: SFNClient,
   { arn, startedAtMs }: Shown,
   screen: Screen,
-  planOnTerminal?: (plan: UpgradePlan) => string | null,
+  describePlan?: (plan: UpgradePlan) => string | null,
   readBackup: ReadBackup = async () => null,
   readWait: ReadWait = async () => null,
 ): Promise<Watched> {
@@ -48,8 +48,8 @@ export async function watchUpgrade(
       if (step === null) return;
       const hadPlan = progress.plan !== null;
       progress = advance(progress, step);
-      const newPlan = hadPlan || !screen.isTerminal ? null : progress.plan;
-      const line = newPlan && planOnTerminal ? planOnTerminal(newPlan) : lineOf(progress, step, startedAtMs);
+      const newPlan = hadPlan ? null : progress.plan;
+      const line = newPlan && describePlan ? describePlan(newPlan) : lineOf(progress, step, startedAtMs);
       if (line !== null) screen.say(line);
     },
     async () => {

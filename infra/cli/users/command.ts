@@ -8,24 +8,24 @@ import {
   commandFor,
   locationOf,
 } from '../shared/clusterLocation.ts';
+import { type Outcome, outcomeText } from '../shared/form.ts';
 import { type Invocation, jsonText, print, printing, say } from '../shared/invocation.ts';
 import { commandLine, refusal, valuesOf } from '../shared/options.ts';
 import { useForTasks, withCluster } from '../shared/outputs.ts';
-import { printOutcome } from '../shared/terminal.ts';
 import { countText } from '../shared/text.ts';
 import type { UsersReport } from './report.ts';
 
 const usage = `Usage: ${commandLine('users')} [options]
        ${commandLine('users')} --accept NUMBER [--keep-revoked] [options]
 
-Lists the users, roles, permissions and passwords of etcd that neither the settings nor you are known to have given.
-While auth is off, every client can change them. Take back with etcdctl what you did not give, and set the listed
+Lists the users, roles, permissions and passwords of etcd that neither the settings nor you are known to have granted.
+While auth is off, every client can change them. Revoke with etcdctl what you did not grant, and set the listed
 passwords again. Then list them again, and accept the rest. After a restore, the list also has the rights that
-you had taken back: they give no access unless you accept them. See docs/users.md.
+you had revoked: they give no access unless you accept them. See docs/users.md.
 Exit code: 0 if nothing is left to accept, 1 if something is or the list is not current, 2 for invalid options.
 
   --accept NUMBER   accepts the list with this number, unless the users have changed since. The audit trail records it
-  --keep-revoked    with --accept: does not give back the rights that you had taken back
+  --keep-revoked    with --accept: does not grant the revoked rights again
   --reason TEXT     why, for the audit trail
 ${clusterUsage}
 `;
@@ -51,11 +51,7 @@ export function parse(args: readonly string[]): Invocation {
         if (json) return print(jsonText(report), isOpen ? 1 : 0);
         const { describeDeclaredUsers } = await import('./declared.ts');
         if (accept === undefined) say(await describeDeclaredUsers());
-        const text = reportText(report, of);
-        const open = `Not accepted yet: ${countText(report.differences.length, 'difference')} in list ${report.number}.`;
-        const outcome =
-          report.differences.length === 0 ? { result: text.trimEnd() } : { details: [text.trimEnd()], result: open };
-        return printOutcome(text, outcome, isOpen ? 1 : 0);
+        return print(outcomeText(describeReport(report, of)), isOpen ? 1 : 0);
       }),
   };
 }
@@ -66,8 +62,8 @@ const withoutList = {
   checked: 'Nothing is left to accept.',
 } as const;
 
-function reportText({ state, number, differences }: UsersReport, of: ClusterLocation): string {
-  if (differences.length === 0) return `${withoutList[state]}\n`;
+function describeReport({ state, number, differences }: UsersReport, of: ClusterLocation): Outcome {
+  if (differences.length === 0) return { result: withoutList[state] };
   const { suspended = [], others = [] } = Object.groupBy(differences, ({ kind }) =>
     kind === 'suspended' ? 'suspended' : 'others',
   );
@@ -76,11 +72,11 @@ function reportText({ state, number, differences }: UsersReport, of: ClusterLoca
       ? []
       : [`List ${number}. ${title}:`, ...listed.map((one) => `  ${describeDifference(one)}`), ''];
   const accept = `  ${commandFor(of, 'users', '--accept', String(number))}`;
-  return [
-    ...paragraph('You had taken back these rights of the restored data, and they give no access', suspended),
+  const details = [
+    ...paragraph('You had revoked these rights of the restored data, and they give no access', suspended),
     ...paragraph('Any client may have caused this while auth was off', others),
-    'Take back what you did not give, set these passwords again, and run this command again. To accept the list:',
-    ...(suspended.length === 0 ? [accept] : [`${accept} --keep-revoked`, 'To give those rights back too:', accept]),
-    '',
-  ].join('\n');
+    'Revoke what you did not grant, set these passwords again, and run this command again. To accept the list:',
+    ...(suspended.length === 0 ? [accept] : [`${accept} --keep-revoked`, 'To grant those rights again too:', accept]),
+  ];
+  return { details, result: `Not accepted yet: ${countText(differences.length, 'difference')} in list ${number}.` };
 }

@@ -1,5 +1,7 @@
 /** What `adopt` shows on a terminal. */
+
 import { expect, test } from '@jest/globals';
+import { listWayLines } from '../../../infra/cli/operations/advice.ts';
 import { adoptionView } from '../../../infra/cli/operations/views/adoption.ts';
 import { outcomeText, planText } from '../../../infra/cli/shared/form.ts';
 import { buildAdoptionReport } from '../../../tasks/adoption/decide/adoptionPhases.ts';
@@ -32,12 +34,14 @@ test.each([
 ])('the plan for %j ends with its effects', (input, effects) => expect(showPlan(input)).toMatch(effects));
 
 test.each<['serving' | 'adopted' | 'rolledBack', Partial<AdoptionReport>, RegExp]>([
-  ['serving', {}, /'npx etcd-appliance adopt --stack etcd-etcd --confirm etcd'.*\nJoined: /s],
+  ['serving', {}, /npx etcd-appliance adopt --stack etcd-etcd --confirm etcd\n.*\nJoined: /s],
   ['serving', { declined: 'in use', inUse: ['old1: 7 requests'] }, /old1: 7 requests.*\nRefused: no old member/s],
-  ['adopted', {}, /--stack etcd-etcd --finish'.*\nCluster adopted: 3 old members/s],
+  ['adopted', {}, /--stack etcd-etcd --finish\n.*\nCluster adopted: 3 old members/s],
   ['rolledBack', {}, /\nRolled back: /],
 ])('the outcome in the phase %s with %j has commands to paste, and ends with the result', (phase, more, expected) => {
   const adoption = plan.old && { phase, old: plan.old, beganAt: '' };
   const report = buildAdoptionReport('etcd', adoption, { action: 'adopt', isConfirmed: false }, undefined);
-  expect(outcomeText(adoptionView.outcome({ ...report, ...more }, contextOf({})))).toMatch(expected);
+  const { details = [], result } = adoptionView.outcome({ ...report, ...more }, contextOf({}));
+  const ways = listWayLines(report.ways ?? [], typed, { name: 'adopt' });
+  expect(outcomeText({ details: [...details, ...ways], result })).toMatch(expected);
 });

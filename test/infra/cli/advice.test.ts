@@ -1,38 +1,93 @@
-/** Advice of the tasks, which name state machines and inputs, in the words of the command line. */
+/** Ways out as command lines. */
 import { expect, test } from '@jest/globals';
-import { inCommandWords } from '../../../infra/cli/operations/advice.ts';
-import type { OperationName } from '../../../infra/cli/operations/table.ts';
+import { Fault } from '#model/reports/faults.ts';
+import { type MachineName, toAmend, toRun, toStart, type WayOut } from '#model/reports/wayOut.ts';
+import { parseCommandLine } from '../../../infra/cli/commands.ts';
+import { formatCommand, listCommandWords, listWayLines } from '../../../infra/cli/operations/advice.ts';
+import { requestOf } from '../../../infra/cli/operations/request.ts';
+import type { Input, OperationName } from '../../../infra/cli/operations/table.ts';
+import { commandFor } from '../../../infra/cli/shared/clusterLocation.ts';
 import { errorText } from '../../../infra/cli/shared/exit.ts';
 
-test.each<[OperationName | null, string, string]>([
-  ['upgrade', 'start one with {"to": "X.Y.Z"}', 'start one with --to X.Y.Z'],
-  ['upgrade', 'release the lock with {"action": "abandon"}', 'release the lock with --abandon'],
-  ['upgrade', 'RecoverCluster with {"to": TIME} returns', "'recover --to TIME' returns"],
-  ['upgrade', 'then start RollingUpgrade with "v2Keys": "delete"', "then run 'upgrade --v2-keys delete'"],
-  ['recover', 'add "to" with a time, and "confirm"', 'add --to with a time'],
-  ['recover', 'add "confirm": "orders"', 'add --confirm orders'],
-  ['recover', 'then add "stopped": ["a", "b c"]', "then add --stopped 'a,b c'"],
-  ['adopt', 'unless you add "emptyGroup": false.', 'unless you add --no-empty-group.'],
-  ['backup', 'start TestRestore again', "run 'backup' again"],
-  [null, 'Start the state machine RecoverCluster, first with {"dryRun": true}', "Run 'recover --dry-run'"],
-  [null, 'Run MigrateToTls with {"to": "tls"}', "Run 'migrate tls --to tls'"],
+const time = '2026-12-17T14:02:10.000Z';
+const location = { data: 'night' };
+const typed = (command: string, ...options: string[]) => commandFor(location, command, ...options);
+const amend = (input: Input, ...omits: string[]) => toAmend('go on', input, { omits });
+
+async function expectCommand(words: readonly string[], line: string): Promise<void> {
+  expect(words).toEqual(['etcd-appliance', ...line.split(' ')]);
+  await parseCommandLine(words.slice(1));
+}
+
+test.each<[MachineName, Input, string]>([
+  ['TestRestore', {}, 'test-restore'],
+  ['TestRestore', { backup: true }, 'backup'],
+  ['Drill', { failure: 'freeze', seconds: 20 }, 'drill freeze --seconds 20'],
+  ['ClusterBootstrap', { cluster: 'orders' }, 'bootstrap'],
+  ['RecoverCluster', { to: { revision: 7 }, confirm: 'orders' }, 'recover --revision 7'],
+  ['RecoverCluster', { stopped: ['a', 'b'], ignore: [], dryRun: false }, 'recover --stopped a,b'],
+  ['AdoptCluster', { action: 'adopt', confirm: 'a', emptyGroup: false }, 'adopt --confirm a --no-empty-group'],
+  ['RestoreKeys', { prefix: '', to: null, snapshot: false }, 'restore --prefix '],
+  ['RestoreKeys', { snapshot: true }, 'restore --snapshot FILE'],
+])('%s with %j is %s', (machine, input, line) =>
+  expectCommand(listCommandWords(toStart('go on', machine, input)), line),
+);
+
+test.each<[OperationName, string, WayOut, string]>([
   [
-    null,
-    'start MultiregionMigration with the action resume, rollBack or abandon',
-    "run 'migrate regions' with --resume, --roll-back or --abandon",
+    'restore',
+    '--key a --put --out f --values --json',
+    amend({ ignore: ['space'] }),
+    '--key a --put --ignore space --out f --values --json',
   ],
-])('%s: %s', (name, message, expected) =>
-  expect(inCommandWords(message, name, (...words) => words.join(' '))).toBe(expected),
+  [
+    'restore',
+    '--snapshot f --ignore replay',
+    amend({ ignore: ['replay', 'doubtful'] }),
+    '--snapshot f --ignore replay,doubtful',
+  ],
+  ['recover', '--snapshot etcd.db --yes', amend({ acceptCorrupt: true }), '--snapshot etcd.db --accept-corrupt --yes'],
+  ['recover', '--dry-run', amend({ confirm: 'orders' }), '--dry-run --confirm orders'],
+  ['recover', '--revision 7', amend({ to: time }), `--to ${time}`],
+  ['upgrade', '--to 3.6.17 --v2-api', amend({ ignoreAlarms: true }, 'v2Api'), '--to 3.6.17 --ignore-alarms'],
+])('%s %s is amended', (name, line, way, amended) =>
+  expectCommand(listCommandWords(way, requestOf(name, line.split(' ')) ?? {}), `${name} ${amended}`),
+);
+
+test.each<[OperationName, string, Input, WayOut, string]>([
+  ['recover', '--yes', { to: time, confirm: 'orders' }, amend({}, 'to'), '--yes'],
+  ['restore', '--watch first --out f', { snapshot: true }, amend({ to: time }), `--snapshot f --to ${time}`],
+  ['rotate instances', '--resume', { reason: 'r', Comment: 'x' }, amend({ newImage: true }), '--reason r --new-image'],
+  ['drill freeze', '--watch first', { failure: 'freeze' }, amend({ seconds: 20 }), '--seconds 20'],
+])('%s %s with the whole input %j is amended', (name, line, input, way, amended) =>
+  expectCommand(listCommandWords(way, { ...requestOf(name, line.split(' ')), input }), `${name} ${amended}`),
 );
 
 test.each([
-  'Set "auth": true, or false to accept that',
-  'set restoreFrom to {"cluster": "a", "to": "b"}',
-  'start RecoverCluster with {"unknown": 1}',
-  'RotateInstances has halted',
-])('%s stays, because no option says that', (message) =>
-  expect(inCommandWords(message, 'recover', () => 'command')).toBe(message),
+  ['etcd-appliance rotate ca --stop', 'npx etcd-appliance rotate ca --data night --stop'],
+  ['etcd-appliance status', 'npx etcd-appliance status --data night'],
+  ['etcd-appliance runbook paused', 'npx etcd-appliance runbook paused'],
+  ['aws ec2 start-instances', 'aws ec2 start-instances'],
+])('%s is printed as %s', (line, printed) =>
+  expect(formatCommand(toRun('go on', ...line.split(' ')), typed)).toBe(printed),
 );
+
+test('a way out to another region replaces the region of the command', () =>
+  expect(commandFor({ stack: 's', profile: null, region: 'eu-west-1' }, 'status', '--region', 'eu-west-2')).toBe(
+    'npx etcd-appliance status --stack s --region eu-west-2',
+  ));
+
+test('an amendment without its request is not printed', () => expect(listWayLines([amend({})], typed)).toEqual([]));
+
+test('a fault of a command has its ways out as commands for its cluster', () => {
+  const fault = new Fault('LockHeld', {
+    text: 'it is held',
+    ways: [toStart('end it', 'RollingUpgrade', { action: 'abandon' })],
+  });
+  expect(errorText(Object.assign(fault, { location }))).toMatch(
+    /^it is held.*\n.*\n +npx etcd-appliance upgrade --data night --abandon$/,
+  );
+});
 
 test.each([
   ['the stack a cannot be read: Region is missing', '--region', 'Error'],

@@ -64,8 +64,8 @@ test('every field of every state machine has an option, or is implied', () => {
 
 test.each([
   ['stauts', /Did you mean "status"/],
-  ['stop', /stop-execution/],
-  ['upgrade stop', /stop-execution/],
+  ['stop', /upgrade --stop/],
+  ['upgrade stop', /upgrade --stop/],
   ['constructor', /is not a command/],
   ['--stack etcd-a status', /Options follow the command/],
   ['upgrade --to 3.6 --dryrun', /Did you mean --dry-run\?/],
@@ -76,6 +76,9 @@ test.each([
   ['recover --snapshot https://example.com/a', /^--snapshot is /],
   ['migrate', /migrate tls' or '.* migrate regions'/],
   ['migrate region', /Did you mean "regions"/],
+  ['upgrade --stop --to 3.6', /omit --to/],
+  ['rotate --stop --resume', /omit --resume/],
+  ['recover --stop --dry-run', /omit --dry-run/],
   ['rotate', /^--reason is missing/],
   ['rotate --resume --reason other', /omit --reason/],
   ['recover --to 2026-11-31T10:00:00Z', /^--to is "2026-11-31/],
@@ -114,9 +117,6 @@ test.each<[OperationName, string, boolean]>([
   ['adopt', '--observe 5', false],
   ['adopt', '--resume --confirm etcd', true],
   ['adopt', '--finish', true],
-  ['upgrade', '--to 3.6 --strategy replace', true],
-  ['upgrade', '--to 3.6', false],
-  ['upgrade', '--to 3.6 --v2-keys DELETE', true],
   ['restore', '--key a --put', true],
   ['restore', '--key a --put --only-missing', false],
 ])('%s %s asks: %s', (name, line, asks) => {

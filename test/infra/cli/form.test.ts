@@ -1,4 +1,4 @@
-/** What a person reads on a terminal, and that a pipe does not get it. The executions are scripted. */
+/** The plans and the results of the operations. The executions are scripted. */
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -78,21 +78,23 @@ describe('recover', () => {
   const recovered = { outcome: 'Cluster recovered', output: report };
 
   test('asks below the time, the older release, the lost writes and the way back, and names no field', async () => {
-    ending(planned(plan), recovered);
+    ending(planned({ ...plan, ways: [toAmend('keep all leases', { leases: 'keep' })] }), recovered);
     const { text, lastLine } = await runCommand(`recover --to ${time} --stack s`, 'terminal');
     const [, changes, lost, undo] = question().split(/ (?:Changes|Lost|Undo) /);
     expect(changes).toMatch(/14:02:10.*etcd 3\.5\.36, although the members run 3\.6\.17/);
-    expect(lost).toMatch(/1,200.*--leases keep or --leases revoke/);
+    expect(lost).toMatch(/1,200.*Revoke the leases/);
+    expect(question()).toContain(`recover --stack s --to ${time} --leases keep `);
     expect(undo).toContain('recover --stack s --undo');
-    expect(question()).not.toMatch(/983|base\/key|"leases"/);
-    expect(text).toMatch(/1 later write\..*recover --stack s --undo/);
+    expect(question()).not.toMatch(/983|base\/key/);
+    expect(text).toMatch(/dropped 1 later write\..*recover --stack s --undo/);
     expect(lastLine).toMatch(/^Recovered: .*14:02:10/);
   });
 
-  test('prints the fields to a pipe, and only JSON with --json', async () => {
+  test('says in a pipe how many writes it has dropped and what to restart, and prints only JSON with --json', async () => {
     ending(recovered, recovered);
-    const fields = `  cluster: orders\n  source: archive\n  to: ${time}\n  laterWrites: 1\n`;
-    expect((await runCommand('recover --yes', 'pipe')).stdout).toBe(`Cluster recovered\n${fields}`);
+    expect((await runCommand('recover --yes', 'pipe')).text).toMatch(
+      /dropped 1 later write\..* Restart The API servers/,
+    );
     expect(JSON.parse((await runCommand('recover --yes --json', 'terminal')).stdout)).toMatchObject(recovered);
   });
 
@@ -318,7 +320,7 @@ test.each(['pipe', 'terminal'] as const)('in a %s, a restore test says if it has
       outcome: 'Restore tested',
       output: { backup: {}, tested: { state: time, base: 'key', revision: 7, hashIsEqual } },
     });
-    const { text, stderr } = await runCommand('test-restore', where);
-    expect((where === 'pipe' ? stderr : text).includes('not compared')).toBe(!hashIsEqual);
+    const { text } = await runCommand('test-restore', where);
+    expect(text.includes('not compared')).toBe(!hashIsEqual);
   }
 });

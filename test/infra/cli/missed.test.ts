@@ -1,6 +1,8 @@
 /** Commands whose execution succeeds without having done what the operator asked. */
+
 import { Readable } from 'node:stream';
 import { S3Client } from '@aws-sdk/client-s3';
+import { SFNClient } from '@aws-sdk/client-sfn';
 import { afterEach, expect, jest, test } from '@jest/globals';
 import type { Result } from '../../../infra/cli/operations/execute.ts';
 import { mockFunctionsOf } from '../../jest/mocks.ts';
@@ -8,28 +10,32 @@ import { partly } from '../../partly.ts';
 
 await mockFunctionsOf(
   import.meta.resolve('../../../infra/cli/operations/execute.ts'),
-  import.meta.resolve('../../../infra/cli/shared/invocation.ts'),
   import.meta.resolve('../../../infra/cli/shared/outputFile.ts'),
   import.meta.resolve('../../../infra/cli/shared/outputs.ts'),
   import.meta.resolve('../../../tasks/aws/record.ts'),
 );
-const { parse } = await import('../../../infra/cli/operations/command.ts');
 const { execute } = await import('../../../infra/cli/operations/execute.ts');
-const { parse: parseRestore } = await import('../../../infra/cli/restore/command.ts');
-const { say } = await import('../../../infra/cli/shared/invocation.ts');
 const { withCluster } = await import('../../../infra/cli/shared/outputs.ts');
+const { runCommand } = await import('./terminal.ts');
 
 afterEach(() => void jest.restoreAllMocks());
 
-/** Returns the exit code, and the last sentences on standard error. */
-async function run(line: string, output: object, outcome = '') {
-  jest.mocked(say).mockClear();
+const time = '2026-12-17T14:02:10.000Z';
+/** The fields that the results of these commands need. */
+const usual = {
+  ...{ oldMembers: [], inUse: [], next: [], pending: [], waitsFor: [], replaced: [], beganAt: time, endedAt: time },
+  ...{ clients: { count: 0 }, certificates: '' },
+};
+
+/** Returns the exit code, and the text. */
+async function run(line: string, fields: object, outcome = '') {
+  const output = { ...usual, ...(line.startsWith('rotate ca') ? { waitsFor: undefined } : { steps: [] }), ...fields };
   jest.mocked(execute).mockResolvedValue(partly<Result>({ status: 'SUCCEEDED', outcome, output }));
   jest.mocked(withCluster).mockImplementation((_, work) => work({}));
   jest.spyOn(S3Client.prototype, 'send').mockImplementation(async () => ({ Body: Readable.from([]) }));
-  const [command = '', ...args] = `${line} --yes --stack etcd-etcd`.split(' ');
-  const code = await (command === 'restore' ? parseRestore(args) : parse(args, command)).run();
-  return [code, jest.mocked(say).mock.lastCall?.[0]];
+  jest.spyOn(SFNClient.prototype, 'send').mockImplementation(async () => ({}));
+  const { code, text } = await runCommand(`${line} --yes --stack etcd-etcd`, 'terminal');
+  return [code, text];
 }
 
 const put = 'restore --prefix /a/ --put --out keys.json';

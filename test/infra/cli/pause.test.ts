@@ -84,7 +84,7 @@ test.each([
   Object.assign(localAws.services.states.operations, { DescribeExecution });
   await record({ lock });
   const { code, stdout } = await run(`pause --reason debug --instance ${one}`);
-  const warning = new RegExp(`RecoverCluster is running, and continues.*\\n.*stop-execution .*${execution}`);
+  const warning = /RecoverCluster is running, and continues.*\n.*\n +npx etcd-appliance recover --data \S+ --stop/;
   expect([code, warning.test(stdout)]).toEqual([0, warns]);
 });
 

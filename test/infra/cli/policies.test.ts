@@ -49,7 +49,7 @@ async function callsOf(entry: string): Promise<readonly string[]> {
 }
 
 /** The folders of the commands that can change something or download keys. The others work with the reading policy. */
-const operating = ['archive', 'clientCertificate', 'operations', 'pause', 'restore', 'unlock', 'upgrade', 'users'];
+const operating = ['archive', 'clientCertificate', 'operations', 'pause', 'unlock', 'users'];
 const commands = globSync('infra/cli/**/command.ts', { cwd: project }).filter((file) => !file.includes('/selftest/'));
 
 test.each(commands)('infra/cdk/operatorPolicies.ts has the permissions for the calls of %s', async (file) => {

@@ -12,23 +12,24 @@ await mockFunctionsOf(
   import.meta.resolve('../../../tasks/aws/record.ts'),
 );
 const { execute } = await import('../../../infra/cli/operations/execute.ts');
-const { requestOf } = await import('../../../infra/cli/operations/request.ts');
-const { operate } = await import('../../../infra/cli/operations/run.ts');
+const { parse } = await import('../../../infra/cli/operations/command.ts');
+const { withCluster } = await import('../../../infra/cli/shared/outputs.ts');
 
 const planned = '2026-12-17T14:02:10.000Z';
 
 beforeEach(() => {
   const result = partly<Result>({
     status: 'SUCCEEDED',
+    outcome: 'Nothing changed',
     output: { to: planned, from: null, members: [], steps: [], laterWrites: 0 },
   });
   jest.mocked(execute).mockReset().mockResolvedValue(result);
+  jest.mocked(withCluster).mockImplementation((_, work) => work({}));
 });
 
 /** Returns the inputs of the executions that the command starts. */
 async function inputsOf(...args: string[]) {
-  const request = requestOf('recover', args);
-  if (request !== null) await operate(request, {});
+  await parse(args, 'recover').run();
   return jest.mocked(execute).mock.calls.map(([{ input }]) => input);
 }
 

@@ -14,8 +14,8 @@ await mockFunctionsOf(
 );
 const { SFNClient } = await import('@aws-sdk/client-sfn');
 const { followNested } = await import('../../../infra/cli/executions/nested.ts');
-const { executionOf } = await import('../../../infra/cli/executions/start.ts');
-const { parse } = await import('../../../infra/cli/restore/command.ts');
+const { executionOf, findExecution } = await import('../../../infra/cli/executions/start.ts');
+const { parse } = await import('../../../infra/cli/operations/command.ts');
 const { save } = await import('../../../infra/cli/shared/outputFile.ts');
 const { withCluster } = await import('../../../infra/cli/shared/outputs.ts');
 const { readPauseWarnings } = await import('../../../tasks/cluster/readPauses.ts');
@@ -36,6 +36,7 @@ async function run(line: string, output: object | null) {
   jest.mocked(withCluster).mockImplementation((_, work) => work({ RestoreKeysArn: 'arn' }));
   jest.mocked(readPauseWarnings).mockResolvedValue([]);
   jest.mocked(executionOf).mockResolvedValue({ arn: 'arn:first', startedAtMs: 0 });
+  jest.mocked(findExecution).mockResolvedValue({ arn: 'arn:first', startedAtMs: 0 });
   jest.mocked(followNested).mockImplementation(async () => {
     if (output === null) throw new Error('no network');
     return partly({ status: 'SUCCEEDED' });
@@ -43,7 +44,7 @@ async function run(line: string, output: object | null) {
   jest.spyOn(SFNClient.prototype, 'send').mockImplementation(async () => ({ output: JSON.stringify(output) }));
   const file = `{"kvs":[\n{"key":"YQ==","value":"${secret}"}\n],"count":1}\n`;
   jest.spyOn(S3Client.prototype, 'send').mockImplementation(async () => ({ Body: Readable.from([file]) }));
-  const code = await Promise.resolve(parse(line.split(' ')).run()).catch(() => null);
+  const code = await Promise.resolve(parse(line.split(' '), 'restore').run()).catch(() => null);
   jest.restoreAllMocks();
   return { code, ...printed, files: jest.mocked(save).mock.calls.map(([, name]) => name) };
 }

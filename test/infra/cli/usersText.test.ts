@@ -4,7 +4,6 @@ import { afterEach, expect, jest, test } from '@jest/globals';
 import { summarizeNames } from '#model/reports/shortTexts.ts';
 import { jsonFormat } from '../../../infra/cli/archive/history/formats.ts';
 import { parseCommandLine } from '../../../infra/cli/commands.ts';
-import { describePut } from '../../../infra/cli/restore/text.ts';
 import { restoreOutcome, restorePlan } from '../../../infra/cli/restore/view.ts';
 import { outcomeText, planText } from '../../../infra/cli/shared/form.ts';
 import { jsonText, print, say } from '../../../infra/cli/shared/invocation.ts';
@@ -39,9 +38,8 @@ const context = { cluster: 'etcd', input: { prefix: odd }, typed: (...words: str
 const ending = { ...context, file: null, listing: [], beforeMs: 0 };
 
 test.each([
-  ['the result of restore in a script', () => describePut(put)],
   ['the plan of restore, with its undo', () => planText(restorePlan(restored, context, 0))],
-  ['the result of restore on a terminal', () => outcomeText(restoreOutcome(restored, ending))],
+  ['the result of restore', () => outcomeText(restoreOutcome(restored, ending))],
   ['a list of names in a message', () => summarizeNames([odd])],
   ['a value in a refusal', () => formatValue(odd)],
   ['JSON', () => jsonText(restored)],
@@ -55,8 +53,7 @@ test('JSON keeps the names as they are', () => expect(JSON.parse(jsonText(restor
 
 test('restore shows the bytes of a key that is not UTF-8', () => {
   const binary = { ...put, skippedKeys: ['/zk/\ufffd'], skippedKeysBase64: [btoa('/zk/\xff')] };
-  for (const text of [describePut(binary), outcomeText(restoreOutcome({ ...restored, put: binary }, ending))])
-    expect(text).toContain('"/zk/\\xff"');
+  expect(outcomeText(restoreOutcome({ ...restored, put: binary }, ending))).toContain('"/zk/\\xff"');
 });
 
 test.each([

@@ -2,7 +2,6 @@
 import type { AdoptionPlan, AdoptionReport } from '../../../../tasks/adoption/tasks.ts';
 import { listLines, type Plan, paragraphs } from '../../shared/form.ts';
 import { countText } from '../../shared/text.ts';
-import { inCommandWords } from '../advice.ts';
 import { abandonedOutcome, type Context, type View } from './view.ts';
 
 export const adoptionView: View<AdoptionPlan, AdoptionReport> = {
@@ -14,11 +13,10 @@ export const adoptionView: View<AdoptionPlan, AdoptionReport> = {
     ...describeEffects(context, completes),
   }),
   destroysOnResuming: ({ completes }) => completes !== undefined,
-  outcome(report, { input, typed }) {
+  outcome(report, { input }) {
     const { inUse, warnings = [], next } = report;
-    const advice = next.map((text) => inCommandWords(text, 'adopt', typed));
     return {
-      details: paragraphs(listLines('In use', inUse), listLines('Warnings', warnings), listLines('Next', advice)),
+      details: paragraphs(listLines('In use', inUse), listLines('Warnings', warnings), listLines('Next', next)),
       ...(input.action === 'abandon' ? abandonedOutcome('adoption') : { result: describeResult(report) }),
     };
   },
@@ -38,7 +36,7 @@ function describeEffects(
     };
   if (action === 'finish')
     return {
-      changes: ['The instances of the old group are terminated.'],
+      changes: ['The instances of the old Auto Scaling group are terminated.'],
       lost: ['No key. All files and programs on these instances.'],
       undo: ['Not possible.'],
     };

@@ -2,9 +2,7 @@
 import type { AuthorityAfterMove, ClientNames, WaitedClients } from '../../../../tasks/certificates/tasks.ts';
 import type { AuthorityRotationPlan } from '../../../../tasks/tls/tasks.ts';
 import { labelledLines, paragraphs, wrapped } from '../../shared/form.ts';
-import { countText } from '../../shared/text.ts';
-import { inCommandWords } from '../advice.ts';
-import { valueLines } from '../text.ts';
+import { countText, table } from '../../shared/text.ts';
 import { abandonedOutcome, abandonmentPlan, type View } from './view.ts';
 
 /** An abandoned rotation returns its plan. */
@@ -15,35 +13,35 @@ export const authorityView: View<AuthorityRotationPlan, Reported> = {
     if (input.action === 'abandon') return abandonmentPlan('rotation', cluster);
     const forced = [
       ...(input.sign === 'now' ? [[clients.withoutNewAuthority, 'lack that CA certificate'] as const] : []),
-      ...(input.drop === 'now' ? [[clients.withOldCertificate, 'are from the other authority'] as const] : []),
+      ...(input.drop === 'now' ? [[clients.withOldCertificate, 'are from the other CA'] as const] : []),
     ];
     return {
-      title: `change cluster ${cluster} to the certificate authority of generation ${wanted}`,
+      title: `change cluster ${cluster} to the CA of generation ${wanted}`,
       steps,
       details: paragraphs(
         clientLines(
           `Clients that got certificates without the CA of generation ${wanted}`,
           clients.withoutNewAuthority,
         ),
-        clientLines('Clients that got certificates from the other authority', clients.withOldCertificate),
+        clientLines('Clients that got certificates from the other CA', clients.withOldCertificate),
       ),
       changes: [`Members restart one at a time. At the end, they accept only certificates of generation ${wanted}.`],
       lost:
         forced.length === 0
           ? ['No key. The rotation stops before a step that would lock out a known client.']
           : forced.map(([waited, why]) => describeLockOut(waited, why)),
-      undo: ['Only while the members trust both authorities:', typed('rotate ca', '--roll-back')],
+      undo: ['Only while the members trust both CAs:', typed('rotate ca', '--roll-back')],
     };
   },
-  outcome(reported, { cluster, typed }) {
+  outcome(reported, { cluster }) {
     if ('steps' in reported) return abandonedOutcome('rotation');
     const { waitsFor, clients, certificates } = reported;
-    if (waitsFor === undefined) return { result: `Rotated: cluster ${cluster} trusts only the target authority.` };
+    if (waitsFor === undefined) return { result: `Rotated: cluster ${cluster} trusts only the target CA.` };
     return {
       details: paragraphs(
         clientLines('Clients', clients),
         ['Certificates', certificates.trimEnd()],
-        wrapped('', inCommandWords(waitsFor, 'rotate ca', typed)),
+        wrapped('', waitsFor),
       ),
       result: `Not complete: the rotation waits for ${countText(clients.count, 'client certificate')}.`,
     };
@@ -57,9 +55,11 @@ function describeLockOut({ count, byName }: WaitedClients, why: string): string 
 
 function clientLines(heading: string, { count, first, byName }: WaitedClients): readonly string[] {
   if (count === 0) return [];
+  // Tasks of 2.0 list only certificates.
   if (byName === undefined) {
+    const rows = first.map(({ name, serial, notAfter, renewed }) => [name, serial, notAfter, renewed ? 'yes' : 'no']);
     const rest = count > first.length ? [`  and ${count - first.length} more: 'status' lists every client`] : [];
-    return [heading, ...valueLines(first), ...rest];
+    return [heading, ...table([['name', 'serial', 'expires', 'renewed'], ...rows]), ...rest];
   }
   return [
     heading,

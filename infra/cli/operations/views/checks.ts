@@ -17,7 +17,6 @@ interface Tested {
 const notCompared = 'The hashes were not compared, because the members have none that fits this state.';
 
 export const backupView: View<never, Tested> = {
-  explain: ({ tested }) => (tested?.hashIsEqual === false ? `hashIsEqual: false is no failure. ${notCompared}` : null),
   outcome({ backup, tested, removed, copy }, { cluster }) {
     const revision = tested.revision === null ? '' : `, at revision ${tested.revision}`;
     const compared = tested.hashIsEqual ? "The restored data has the same hash as the members' data." : notCompared;

@@ -6,31 +6,26 @@ import { stateNames } from '../../../../workflows/states/stateNames.ts';
 import { labelledLines, listLines, type Outcome, paragraphs } from '../../shared/form.ts';
 import { countText } from '../../shared/text.ts';
 import { replacementLines } from './rotation.ts';
-import { lostWithInstances, type View } from './view.ts';
+import type { View } from './view.ts';
 
 export const maintenanceView: View<MaintenanceReport, MaintenanceReport> = {
-  plan({ pending, steps, waitsFor, warnings = [] }, { cluster, typed }) {
-    const replaces = steps.some((step) => step.startsWith('replace '));
-    const patches = steps.some((step) => step.startsWith('upgrade '));
-    return {
-      title: `maintain cluster ${cluster} now`,
-      steps,
-      details: listLines('Pending', pending),
-      warnings: [...waitsFor, ...warnings],
-      changes: [
-        ...(replaces ? ['Each instance in the steps is terminated after its successor has joined.'] : []),
-        ...(patches ? ['The members get the patch release of etcd, one at a time.'] : []),
-        ...(steps.length === 0 ? ['No work is known to be due.'] : []),
-        'If the maintenance windows are stopped, they work again.',
-      ],
-      lost: [replaces ? lostWithInstances : 'No key.'],
-      undo: [
-        ...(replaces ? ['A terminated instance does not come back.'] : []),
-        ...(patches ? [`'${typed('upgrade')}' can return to the earlier patch release.`] : []),
-        'To pause the windows, see docs/maintenance.md#stop-the-maintenance.',
-      ],
-    };
-  },
+  plan: ({ pending, steps, waitsFor, warnings = [] }, { cluster }) => ({
+    title: `maintain cluster ${cluster} now`,
+    steps,
+    details: listLines('Pending', pending),
+    warnings: [...waitsFor, ...warnings],
+    changes: [
+      steps.length === 0
+        ? 'No work is known to be due.'
+        : 'The members change one at a time. An instance that a step replaces is terminated after its replacement has joined.',
+      'If the maintenance windows are stopped, they are enabled again.',
+    ],
+    lost: [steps.length === 0 ? 'No key.' : 'No key. Only your own files on replaced instances are lost.'],
+    undo: [
+      ...(steps.length === 0 ? [] : ['A patch release can be downgraded. A terminated instance does not come back.']),
+      'To pause the windows, see docs/maintenance.md#stop-the-maintenance.',
+    ],
+  }),
   idle: (report, { cluster }) =>
     report.steps.length + report.waitsFor.length === 0 ? nothingToDo(report, cluster) : null,
   outcome(report, { cluster, lastState, events }) {

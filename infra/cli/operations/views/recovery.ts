@@ -46,9 +46,9 @@ export const recoveryView: View<RecoveryPlan, RecoveryReport> = {
   },
   outcome(report, context) {
     const { cluster, source, stored, laterWrites, laterWritesAre, warnings = [], notLoaded = [] } = report;
-    const amount = `${laterWritesAre === 'atLeast' ? 'At least ' : ''}${countText(laterWrites, 'later write')}`;
+    const amount = `${laterWritesAre === 'atLeast' ? 'at least ' : ''}${countText(laterWrites, 'later write')}`;
     const leftOut = [
-      ...(laterWrites === 0 ? [] : [`${amount}.`]),
+      ...(laterWrites === 0 ? [] : [`The recovery has dropped ${amount}.`]),
       ...(report.damagedObject ? [`The writes that only the archive had from ${report.damagedObject} on.`] : []),
     ];
     const lost = report.loss === undefined ? leftOut : [sentence(report.loss)];
@@ -60,12 +60,16 @@ export const recoveryView: View<RecoveryPlan, RecoveryReport> = {
         ['Source', [source === 'archive' ? 'The archive.' : `The data of ${source}.`]],
         ['Lost', [...lost, ...describeUnknownWrites(report)]],
         ['Undo', mayUndo ? undoOf(true, context) : []],
+        ['Restart', [clientsToRestart]],
         ['Next', ['Further members join one at a time. Until they have, the status lists them as problems.']],
       ]),
       result: `Recovered: cluster ${cluster} serves ${describeServed(report)}.`,
     };
   },
 };
+
+const clientsToRestart =
+  'The API servers of Kubernetes, and other clients that do not read again after their watches have ended, or do not log in again (docs/backup-and-restore.md#what-clients-see-after-a-restore).';
 
 function describeServed({ source, to, completeness }: RecoveryReport): string {
   if (source.startsWith('s3://')) return 'the data of the snapshot file';

@@ -15,7 +15,7 @@ export const rotationView: View<RotationPlan, RotationReport> = {
     ),
     warnings,
     changes: [
-      'Each of these instances is terminated after its successor has joined. The cluster keeps serving.',
+      'Each of these instances is terminated after its replacement has joined. The cluster keeps serving.',
       ...(extraReplacements === 0
         ? []
         : [

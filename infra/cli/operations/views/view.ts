@@ -1,4 +1,4 @@
-/** What a command shows of its state machine's outputs on a terminal. */
+/** What a command shows of its state machine's outputs. */
 import type { HistoryEvent } from '@aws-sdk/client-sfn';
 import type { Outcome, Plan } from '../../shared/form.ts';
 import type { Typed } from '../advice.ts';
@@ -6,7 +6,6 @@ import type { Input } from '../table.ts';
 
 export interface Context {
   readonly cluster: string;
-  /** Empty for an execution that is only watched. */
   readonly input: Input;
   readonly typed: Typed;
 }
@@ -19,8 +18,6 @@ export interface EndContext extends Context {
 
 /** The stack can be of 2.0, whose outputs lack the fields that were added since. */
 export interface View<Planned = unknown, Reported = unknown> {
-  /** Returns a line for standard error, if the fields that a pipe gets could be misread. */
-  explain?(output: Reported): string | null;
   /** @param planned the output of a dry run. Absent: the machine has none */
   plan?(planned: Planned, context: Context): Plan;
   /** Returns whether the plan of the action `resume` needs consent. Absent: the input alone decides. */

@@ -1,7 +1,6 @@
 import { describe, expect, test } from '@jest/globals';
 import { remainingMs } from '../../../../infra/cli/upgrade/estimate.ts';
 import { enteredNews, leftNews, shown } from '../../../../infra/cli/upgrade/news.ts';
-import { planText } from '../../../../infra/cli/upgrade/plan.ts';
 import { entered, left, nothingYet, outcomes } from '../../../../infra/cli/upgrade/progress.ts';
 import { statusLine } from '../../../../infra/cli/upgrade/statusLine.ts';
 import { isCaught, stepOf } from '../../../../infra/cli/upgrade/steps.ts';
@@ -10,31 +9,6 @@ import { definitionOf, statesOf } from '../../../workflows/definitions.ts';
 import { minor, names, patch, plan, SimulatedUpgrade } from './simulatedUpgrade.ts';
 
 const [first, second, leader] = names;
-
-test('the plan contains hops, gates, order, releases and the estimated time', () => {
-  expect(planText(plan).split('\n')).toEqual([
-    'Plan: cluster night from 3.5.31 to 3.6.17 in 2 hops, about 40 s',
-    '  1. 3.5.31 to 3.5.36, a patch',
-    '  2. 3.5.36 to 3.6.17',
-    '     emptyV2Store (planned): 3.6 does not start with v2 keys [etcd #1]',
-    '  Members, in the expected order:',
-    '    i-0000000a  3.5.31',
-    '    i-0000000b  3.5.31',
-    '    i-0000000c  3.5.31  leader',
-    '  Last backup: 2026-01-01T00:00:00.000Z, backups/token/2026.db; another one is made before each minor release',
-    '  Releases: 3.5.36 (the cluster’s bucket), 3.6.17 (the etcd project)',
-  ]);
-  expect(planText({ ...plan, hops: [] })).toBe('Plan: every member of night already runs 3.6.17');
-  expect(planText({ ...plan, hops: [], order: [] })).toMatch(/^Plan: abandon the upgrade of night/);
-});
-
-test('the plan of a rollback does not say that it resumes the upgrade', () => {
-  const halted = { ...plan, resumedFrom: '2026-12-17T14:02:10Z' };
-  expect(planText(halted)).toContain('resuming the upgrade that started 2026-12-17T14:02:10Z');
-  const rollback = planText({ ...halted, hops: [{ ...minor, kind: 'rollBack', from: minor.to, to: minor.from }] });
-  expect(rollback).not.toContain('resuming');
-  expect(rollback).toContain('2026-12-17T14:02:10Z');
-});
 
 test('an upgrade is shown hop by hop and member by member', () => {
   const upgrade = new SimulatedUpgrade().begun().hop(patch, 0, 2);

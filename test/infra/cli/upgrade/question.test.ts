@@ -54,6 +54,7 @@ test.each<[string, RegExp, Hop, CheckedUpgrade['strategy'] | null]>([
   ['--resume', /^asks .*v2 API/s, { ...up, deletesV2Keys: true }, 'inPlace'],
   ['--resume', /^asks/, up, null],
   ['--resume --strategy replace', /^starts/, up, 'inPlace'],
+  ['--to 3.6 --v2-keys DELETE', /^asks/, up, 'inPlace'],
   ['--to 3.0.17', /^starts/, up, 'replace'],
   ['--to 3.0.17 --strategy replace', /^asks .*terminated/s, up, 'inPlace'],
 ])('upgrade %s on a terminal: %s (%#)', (options, result, hop, strategy) =>

@@ -1,7 +1,6 @@
 import { expect, test } from '@jest/globals';
-import { planText } from '../../../../infra/cli/upgrade/plan.ts';
-import { reportOf } from '../../../../infra/cli/upgrade/report.ts';
-import { reportText } from '../../../../infra/cli/upgrade/reportText.ts';
+import { outcomeText, planText } from '../../../../infra/cli/shared/form.ts';
+import { type Report, reportOf } from '../../../../infra/cli/upgrade/report.ts';
 import { upgradeOutcome, upgradePlan } from '../../../../infra/cli/upgrade/view.ts';
 import { plainHop } from '../../../../tasks/upgrade/decide/hop.ts';
 import type { UpgradePlan } from '../../../../tasks/upgrade/tasks.ts';
@@ -12,6 +11,28 @@ const [first, second, leader] = names;
 const ways = ['  upgrade --resume  to continue'];
 const execution = 'arn:aws:states:eu-west-1:123456789012:execution:etcd-night-RollingUpgrade:tonight';
 const succeeded = { status: 'SUCCEEDED' };
+const typed = (...words: string[]) => words.join(' ');
+const reportText = (report: Report, lines?: readonly string[]) =>
+  outcomeText(upgradeOutcome(report, typed, lines)).trim();
+
+test('the plan contains hops, gates, order, the backup and the estimated time', () => {
+  expect(
+    planText(upgradePlan(plan, { to: plan.to }, typed))
+      .split('\n')
+      .slice(1, 10),
+  ).toEqual([
+    'Plan: upgrade cluster night from etcd 3.5.31 to 3.6.17',
+    '  1. etcd 3.5.31 to 3.5.36, a patch.',
+    '  2. etcd 3.5.36 to 3.6.17.',
+    '',
+    '  Checks    Conditions of etcd: 0 met, 1 handled by the upgrade itself. --json lists them.',
+    '  Order     i-0000000a, i-0000000b, i-0000000c (the leader)',
+    '  Backup    The newest is from 2026-01-01T00:00:00.000Z. Another one is made before each minor release.',
+    '',
+    '  Changes  The members restart one at a time, and then run etcd 3.6.17. That takes about 40 s.',
+  ]);
+  expect(upgradePlan({ ...plan, hops: [], order: [] }, {}, typed).title).toMatch(/^abandon the halted upgrade/);
+});
 
 test('the report of a successful upgrade has the versions before and after, and the time of each hop and member', () => {
   const upgrade = new SimulatedUpgrade().begun();
@@ -27,7 +48,6 @@ test('the report of a successful upgrade has the versions before and after, and 
   const report = reportOf(execution, upgrade.progress, succeeded, 65_000);
   expect(report).toMatchObject({ outcome: 'upgraded', failure: null, tookMs: 65_000 });
   expect(reportText(report).split('\n')).toEqual([
-    'Upgraded: cluster night, 3.5.31 to 3.6.17, in 1 min 5 s',
     'Members, before and after',
     '  i-0000000a  3.5.31  ->  3.6.17',
     '  i-0000000b  3.5.31  ->  3.6.17',
@@ -42,6 +62,7 @@ test('the report of a successful upgrade has the versions before and after, and 
     '          i-0000000b                 5 s   800 ms without etcd',
     '          i-0000000c                 5 s   800 ms without etcd',
     '',
+    'Upgraded: cluster night from etcd 3.5.31 to 3.6.17, in 1 min 5 s.',
   ]);
 });
 
@@ -60,12 +81,6 @@ test('the report of a halted upgrade has the error, cause, member, runbook headi
     lockKept: true,
   });
   expect(reportText(report, ways).split('\n')).toEqual([
-    'Halted with the lock held, after 12 s',
-    '  Error    MemberNotUpgraded',
-    '  Cause    i-0000000b did not start',
-    '  Member   i-0000000b',
-    '  Runbook  docs/runbook.md#member-not-upgraded',
-    '           docs/runbook.md#upgrade-halted',
     'Members, before and after',
     '  i-0000000a  3.5.31  ->  3.5.36',
     '  i-0000000b  3.5.31  ->  3.5.31',
@@ -73,9 +88,16 @@ test('the report of a halted upgrade has the error, cause, member, runbook headi
     'Hops',
     '  1 of 2  3.5.31 to 3.5.36, a patch  not ended',
     '          i-0000000a                 5 s        800 ms without etcd',
+    '',
+    '  Error    MemberNotUpgraded',
+    '  Cause    i-0000000b did not start.',
+    '  Runbook  npx etcd-appliance runbook member-not-upgraded',
+    '           npx etcd-appliance runbook upgrade-halted',
+    '',
     'To continue, run one of',
     ...ways,
     '',
+    "Halted: 'upgrade' is not complete, and holds the lock until you continue.",
   ]);
 });
 
@@ -85,7 +107,7 @@ test('the report of a refused upgrade states that nothing was changed, without w
   const failure = { error: 'PreflightFailed', code: 'preflight-failed', text: cause, member: leader } as const;
   const report = reportOf(execution, upgrade.progress, { status: 'FAILED', ...failure }, 2_000);
   expect(report.failure).toMatchObject({ member: leader, runbook: ['preflight-failed'], lockKept: false });
-  expect(reportText(report)).toMatch(/^Refused: nothing was changed, after 2 s\n {2}Error +PreflightFailed\n/);
+  expect(reportText(report)).toMatch(/^Error +PreflightFailed\n.*\nRefused: nothing was changed\.$/s);
   expect(reportText(report)).not.toContain('To continue');
 });
 
@@ -109,16 +131,14 @@ test('the report of a paused upgrade states that the lock is held, and how to co
     .hopDone()
     .step('entered', 'Upgrade paused with the lock held');
   const text = reportText(reportOf(execution, upgrade.progress, succeeded, 9_000), ways);
-  expect(text).toMatch(/^Paused with the lock held, in 9 s\n/);
+  expect(text).toMatch(/\nPaused: 1 hop of 2 done\. The upgrade holds the lock/);
   expect(text).toContain('i-0000000c  3.5.31  ->  3.5.36');
   expect(text).toContain('--resume');
 });
 
 test('the report of a dry run states that nothing was changed', () => {
   const { progress } = new SimulatedUpgrade().planned().step('entered', 'Nothing changed');
-  expect(reportText(reportOf(execution, progress, succeeded, 2_000))).toBe(
-    'Dry run: nothing was changed, and the upgrade is possible, in 2 s\n',
-  );
+  expect(reportText(reportOf(execution, progress, succeeded, 2_000))).toMatch(/^Dry run: nothing was changed/);
 });
 
 test('a member whose instance was replaced is reported with the new member', () => {
@@ -133,7 +153,6 @@ test('a member whose instance was replaced is reported with the new member', () 
   expect(hops[0]?.members).toEqual([{ member: 'i-0000000d', tookMs: 2000, downMs: null }]);
 });
 
-const typed = (...words: string[]) => words.join(' ');
 const planWith = (changes: Partial<UpgradePlan>) => ({
   ...(new SimulatedUpgrade().planned().progress.plan as UpgradePlan),
   ...changes,
@@ -147,10 +166,10 @@ test.each<[Partial<UpgradePlan>, RegExp]>([
   [{ from: '3.7.4', hops: [plainHop('rollBack', '3.7.4', '3.6.17')] }, /^Rolled back: /],
   [{ from: '3.6.17', hops: [] }, /^Nothing to do: /],
   [{ from: '3.6.17', hops: [], resumedFrom: '2026-12-17T14:02:10Z' }, /^Upgraded: /],
-])('on a terminal and in a pipe, the plan with %j has the result %s', (changes, result) => {
+])('the plan with %j has the result %s', (changes, result) => {
   const { progress } = new SimulatedUpgrade().begun().step('entered', 'Cluster upgraded');
   const report = reportOf(execution, { ...progress, plan: planWith(changes) }, succeeded, 1);
-  for (const text of [upgradeOutcome(report, typed).result, reportText(report)]) expect(text).toMatch(result);
+  expect(upgradeOutcome(report, typed).result).toMatch(result);
 });
 
 test.each([
@@ -181,10 +200,8 @@ test.each([
   const plan = planWith({ from, to, order, hops: [{ ...plainHop('rollBack', from, to), ...more }] });
   const shown = upgradePlan(plan, { action: 'rollBack' }, typed);
   expect(shown.changes.join()).toMatch(how);
-  for (const text of [JSON.stringify(shown), planText(plan)]) {
-    expect(text).toContain(first);
-    expect(text).not.toMatch(new RegExp(`patch|strategy|${second}`));
-  }
+  expect(planText(shown)).toContain(first);
+  expect(planText(shown)).not.toMatch(new RegExp(`patch|strategy|${second}`));
 });
 
 test('after a new plan, the table has a lost member with its successor', () => {
@@ -204,8 +221,7 @@ test('after a new plan, the table has a lost member with its successor', () => {
   ]);
 });
 
-test('the plan on a terminal does not list dangers that the upgrade averts, and that in a pipe does', () => {
+test('the plan does not list dangers that the upgrade averts', () => {
   const danger = 'does not start with v2 keys';
   expect(JSON.stringify(upgradePlan(planWith({}), {}, typed))).not.toContain(danger);
-  expect(planText(planWith({}))).toContain(danger);
 });
