@@ -4,11 +4,13 @@ import type { CopyCheck, RestoreTestRecord } from '#model/data/backups.ts';
 import type { LeaseChoice } from '#model/data/leases.ts';
 import type { PutOptions } from '#model/data/restoredKeys.ts';
 import type { RecoveringRecord, RestorePoint, StoredMemberData } from '#model/record/recoveryRecord.ts';
+import type { WayOut } from '#model/reports/wayOut.ts';
 import type { PutKeys } from '../../agent/protocol/recovery.ts';
 import { commandAccess, lockAccess, type Permissions } from '../permissions.ts';
 import type { AgentTask, Caught, LockHolder } from '../sharedTasks.ts';
 import type { DataSpace } from './decide/dataFit.ts';
 import type { Doubt } from './decide/doubtfulData.ts';
+import type { StepKind } from './decide/steps.ts';
 
 export interface RecoveryTasks {
   checkRecovery: { input: { request: unknown }; output: CheckedRecovery };
@@ -117,6 +119,7 @@ export interface RestoredKeys {
   readonly incomplete?: string;
   /** Absent if there are none. */
   readonly warnings?: readonly string[];
+  readonly ways?: readonly WayOut[];
 }
 
 export interface ExportedSnapshot extends Omit<RestoredKeys, 'keys'> {
@@ -189,8 +192,11 @@ export interface RecoveryPlan
   readonly estimatedSeconds?: number;
   /** One sentence for each step. */
   readonly steps: readonly string[];
+  /** The kind of each step. Absent in a plan of 2.0. */
+  readonly stepKinds?: readonly StepKind[];
   /** Absent if there are none. */
   readonly warnings?: readonly string[];
+  readonly ways?: readonly WayOut[];
 }
 
 /** Result of a recovery. */

@@ -45,7 +45,7 @@ export async function avoidDamage<Result>(
     if (damaged.length > mostDamaged || performance.now() - beganMs > beginsAttemptsForMs)
       throw new Fault(
         'PreflightFailed',
-        `the function cannot try further objects of the archive: ${describeDamage(damaged)}. Delete these objects and start again, or choose an earlier time`,
+        `the Lambda function cannot try further objects of the archive: ${describeDamage(damaged)}. Delete these objects and start again, or choose an earlier time`,
       );
   }
 }

@@ -4,7 +4,7 @@ import { Fault } from '#model/reports/faults.ts';
 import { type ArchiveSource, openUsableArchive, type UsableArchive } from '../archive/usableArchive.ts';
 import { type ArchivedState, followLog, getLastArchivedIndex, parseBackupKeys } from '../decide/archivedState.ts';
 import { describeDamage } from '../decide/backupChoice.ts';
-import { fileHint } from '../decide/snapshotRules.ts';
+import { toRestoreEarlier, toRestoreFile } from '../decide/refusalWays.ts';
 
 export class NoUsableBackup extends Fault {
   /** Of the backup that the state would have used. */
@@ -14,8 +14,8 @@ export class NoUsableBackup extends Fault {
   readonly earlierAt: string | null;
 
   constructor(key: string, problem: string, earlierAt: string | null) {
-    const alternative = earlierAt === null ? `. ${fileHint}` : `, or set "to": "${earlierAt}" to omit the later writes`;
-    super('PreflightFailed', `${problem}. Restore the previous version of a deleted or replaced object${alternative}`);
+    const ways = [earlierAt === null ? toRestoreFile : toRestoreEarlier(earlierAt)];
+    super('PreflightFailed', `${problem}. Restore the previous version of a deleted or replaced object`, { ways });
     this.key = key;
     this.problem = problem;
     this.earlierAt = earlierAt;
@@ -57,7 +57,7 @@ export async function describeEndOfLog(state: ArchivedState, archive: UsableArch
   const damagedParts = archive.damaged?.filter(({ key }) => parsePartKey(key) !== null) ?? [];
   const unusable = [...archive.listSkipped(), ...damagedParts];
   return [
-    ...(hasGap ? [`The archived log lacks the entry ${lastIndex + 1}`] : []),
+    ...(hasGap ? [`The archived WAL lacks the entry ${lastIndex + 1}`] : []),
     ...(unusable.length > 0 ? [`The restore cannot use ${describeDamage(unusable)}`] : []),
   ];
 }

@@ -56,7 +56,7 @@ export async function judgeNewestState(
 
 /** Returns null without a refusal. */
 export function withoutRefused(refusal: ArchiveRefusal | undefined): NewestArchived | null {
-  return refusal === undefined ? null : { state: null, flaw: null, ...refusal };
+  return refusal === undefined ? null : { ...withoutState(refusal.problem), remedy: refusal.remedy };
 }
 
 export function withoutState(problem: string): NewestArchived {

@@ -34,7 +34,7 @@ export async function findStateOfTime(to: string | null, archive: UsableArchive)
 
 function describeRefusedTime({ kind, toMs, earlierMs, laterMs }: RefusedTime): string {
   const formatTime = (atMs: number) => new Date(Math.ceil(atMs)).toISOString();
-  const reason = kind === 'untimed' ? ': clients wrote while no agent noted the time' : '';
+  const reason = kind === 'untimed' ? ': clients wrote while no agent added timestamps to the archive' : '';
   const later = laterMs === null ? '' : `, and the next one from ${formatTime(laterMs)}`;
   return `the archive has no state of ${formatTime(toMs)}${reason}. The nearest earlier one is from ${formatTime(earlierMs)}${later}`;
 }

@@ -28,7 +28,7 @@ export async function findTrustedState(
   const state = await findState(null, source);
   const flaw = state && (await readFlaw(state, archiveRecord, { behindMs }));
   if (state && flaw?.hasBegunAgain && isOnlyRead)
-    return { ...state, warnings: [...state.warnings, describeFlaw(flaw)] };
+    return { ...state, warnings: [...state.warnings, describeFlaw(flaw).text] };
   if (flaw !== null) throw new Fault('PreflightFailed', describeFlaw(flaw));
   return state;
 }

@@ -4,6 +4,9 @@ import { type DormantRecord, findUncheckedData, isDormant, type StoredData } fro
 import type { Damage } from '#model/record/recoveryRecord.ts';
 import { classifyFailedCall } from '#model/reports/failedCalls.ts';
 import { Fault } from '#model/reports/faults.ts';
+import { joinFindings } from '#model/reports/findings.ts';
+import type { WayOut } from '#model/reports/wayOut.ts';
+import { toStart } from '#model/reports/wayOut.ts';
 import { clonesPrefix, getSourceName, isRejectedClone } from '#model/rules/recovery.ts';
 import { firstWithUsers } from '#model/users/declaredUsers.ts';
 import { isOlderMinor } from '#model/versions/versions.ts';
@@ -24,8 +27,9 @@ import { readLoss } from '../choosing/readLoss.ts';
 import { findTrustedState } from '../choosing/trustedState.ts';
 import { findAlarmRefusal } from '../decide/alarmPlan.ts';
 import { getArchiveLeaseRule } from '../decide/clientEffects.ts';
-import { type Doubt, DoubtfulData } from '../decide/doubtfulData.ts';
+import type { Doubt } from '../decide/doubtfulData.ts';
 import { describeLoss } from '../decide/loss.ts';
+import { getWays, toRestoreFile } from '../decide/refusalWays.ts';
 import { checkState, describeUnlessDamaged } from '../restoring/checkState.ts';
 import { withHalfOfTime } from '../restoring/functionTime.ts';
 import { importSnapshot } from '../restoring/importSnapshot.ts';
@@ -63,7 +67,23 @@ export interface CloneSource {
  * @returns the etcd release of the data, and whether the instances start with stored data
  * @throws Fault `PreflightFailed` if the archive does not have the state, or the cluster cannot start with it
  */
-export const handler: Handler<'restoreClone'> = async ({ execution }) => {
+export const handler: Handler<'restoreClone'> = (input) => restoreClone(input).catch(rethrowForSetting);
+
+/** A clone has no execution to amend, and no cluster to recover yet, so these ways out become advice for the setting. */
+function rethrowForSetting(error: Error): never {
+  if (!(error instanceof Fault)) throw error;
+  const isOfSetting = (way: WayOut) => way.kind === 'amend' || way === toRestoreFile;
+  const advice = getWays(error)
+    .filter(isOfSetting)
+    .map(({ kind, goal, input }) => {
+      const fields = Object.entries(input).map(([field, value]) => `restoreFrom.${field} to ${JSON.stringify(value)}`);
+      return `To ${goal}, set ${kind === 'amend' ? fields.join(' and ') : 'restoreFrom to {"snapshot": "s3://BUCKET/KEY"}'}`;
+    });
+  const ways = getWays(error).filter((way) => !isOfSetting(way));
+  throw new Fault(error.name, [error.message, ...advice].join('. '), { ...error.facts, ways, cause: error });
+}
+
+const restoreClone: Handler<'restoreClone'> = async ({ execution }) => {
   const [bootstrap, dormant, wasDeleted, membershipTurn] = await Promise.all([
     readItem('bootstrap'),
     readItem('dormant'),
@@ -162,9 +182,11 @@ async function refuseOtherState({ member }: StoredData): Promise<void> {
   const { snapshot, bucket, to } = readCloneSource();
   const isOtherTime = bucket === undefined && to !== undefined && to !== (await readItem('recovering'))?.to;
   if (!isOtherTime && (snapshot === undefined || snapshot === member)) return;
+  const state = snapshot === undefined ? { to } : { snapshot };
   throw new Fault(
     'PreflightFailed',
-    `restoreFrom asks for ${snapshot ?? to}, but the cluster has stored other data, with which it starts. Set restoreFrom to {"cluster": "${environment('CLUSTER')}"}, and restore that state with RecoverCluster`,
+    `restoreFrom asks for ${snapshot ?? to}, but the cluster already has other data in its bucket, with which it starts. Set restoreFrom to {"cluster": "${environment('CLUSTER')}"}, and deploy`,
+    { ways: [toStart('plan the recovery of that state afterwards', 'RecoverCluster', { ...state, dryRun: true })] },
   );
 }
 
@@ -178,7 +200,7 @@ async function reportUncheckedAsLost(dormant: DormantRecord): Promise<void> {
   const { unchecked = [], ...data } = found;
   const text = `${data.member} stored its data without a quorum, so the writes that only ${unchecked.join(', ')} had may be lost (their number is unknown, docs/runbook.md#writes-lost)`;
   if (!(await replaceDormant(dormant, { ...data, loss: data.loss ?? { writes: 0, text } })))
-    throw new Error('the item `dormant` was changed concurrently');
+    throw new Error('the item `dormant` in the DynamoDB table was changed concurrently');
 }
 
 interface PreparedSource {
@@ -234,15 +256,12 @@ async function prepareFromArchive(
   const until = await findLastEntry(state);
   if (isAuthDefault) await refuseUnenforcedUsers(state, until);
   const { revision, ...backup } = await readDescription(state.backup.key, bucket);
-  const { contents, warnings } = await withHalfOfTime(() => testClone(state, until, ignore)).catch((error: Error) => {
-    throw error instanceof DoubtfulData
-      ? new Fault('PreflightFailed', `${error.message} to the setting restoreFrom`)
-      : error;
-  });
+  const { contents, warnings } = await withHalfOfTime(() => testClone(state, until, ignore));
   const refusal =
     findVolumeRefusal(contents?.size ?? (await readLeastSize(backup, bucket))) ??
     findAlarmRefusal(contents?.alarms ?? [], acceptCorrupt);
-  if (refusal !== null) throw new Fault('PreflightFailed', `the data in ${source} cannot be restored: ${refusal}`);
+  if (refusal !== null)
+    throw new Fault('PreflightFailed', joinFindings([refusal], `the data in ${source} cannot be restored: `));
   const leasesAndLoss = {
     revokesLeases: getArchiveLeaseRule(state, to),
     ...(to === null && (await describeCloneLoss(state, sourceRecord))),

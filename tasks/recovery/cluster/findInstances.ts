@@ -46,7 +46,7 @@ export function findInstances(execution: string, givingUp?: string): Promise<Fou
     const running = instances.filter(({ state }) => state === 'pending' || state === 'running');
     return {
       answer: { instances, reports, isUnwanted },
-      passing: describeSilentInstances({ instances: running, reports }),
+      passing: describeSilentInstances({ instances: running, reports }).map(({ text }) => text),
     };
   }, restartMs);
 }

@@ -4,6 +4,8 @@ import { listDifferingMembers } from '#model/data/memberData.ts';
 import { isDormant } from '#model/record/dormant.ts';
 import type { RecoveringRecord } from '#model/record/recoveryRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
+import type { Wording } from '#model/reports/findings.ts';
+import { joinFindings } from '#model/reports/findings.ts';
 import { hasChosen } from '#model/rules/recovery.ts';
 import { describeError } from '../../../agent/host/errors.ts';
 import type { ClusterInstance } from '../../aws/instances.ts';
@@ -108,7 +110,7 @@ async function findCheckedInstances(
     readItem('lock'),
   ]);
   const hasBegun = plan.folder !== null || lastRecovery?.token === token;
-  const problems = typeof found === 'string' ? [found] : [...describeSilentInstances(found)];
+  const problems: Wording[] = typeof found === 'string' ? [found] : [...describeSilentInstances(found)];
   const danger = typeof found === 'string' ? null : await whyOldClusterMayContinue(found.reports, plan.giveUpRegion);
   if (danger !== null) problems.push(danger);
   if (typeof found !== 'string' && !hasBegun) {
@@ -121,7 +123,7 @@ async function findCheckedInstances(
   if (typeof found === 'string' || problems.length > 0) {
     // The lock stays if another operation has left it, because that operation's work may be unfinished.
     const mayReleaseLock = !hasBegun && lock?.since === undefined;
-    throw new Fault(mayReleaseLock ? 'PreflightFailed' : 'InstanceNotReachable', problems.join('; '));
+    throw new Fault(mayReleaseLock ? 'PreflightFailed' : 'InstanceNotReachable', joinFindings(problems));
   }
   return found;
 }

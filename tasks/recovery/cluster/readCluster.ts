@@ -16,6 +16,7 @@ import { readLockFacts } from '../../lock/lockHolder.ts';
 import type { RecordedAuth } from '../decide/authPlan.ts';
 import type { PhaseFacts } from '../decide/recoveryPhase.ts';
 import { listAdoptionObstacles, type RecoveryFacts } from '../decide/recoveryPlan.ts';
+import { getWays, refuseRecovery } from '../decide/refusalWays.ts';
 import { decideServing, type Serving } from '../decide/serving.ts';
 import { readCopies } from './copies.ts';
 import { findForeignMembers, findInstances } from './findInstances.ts';
@@ -31,15 +32,13 @@ export type ClusterFacts = PhaseFacts &
 export async function readCluster(execution: string, givingUp?: string): Promise<ClusterFacts> {
   if (givingUp !== undefined) await requireSilentRegion(givingUp);
   const foundInstances = await findInstances(execution, givingUp).catch((error: Error) => {
-    if (error instanceof SilentRegion)
-      throw new Fault('PreflightFailed', `the instances cannot be listed, so members may still run: ${error.message}`);
-    const cause = `the instances cannot be listed, so members may still run. Repair that, then start the recovery again: ${describeError(error)}`;
-    throw new Fault('PreflightFailed', cause);
+    const next = error instanceof SilentRegion ? '' : '. Repair that, then start the recovery again';
+    const text = `the instances cannot be listed, so members may still run${next}: ${describeError(error)}`;
+    throw new Fault('PreflightFailed', text, { ways: getWays(error) });
   });
   const { reports } = foundInstances;
   const danger = await whyOldClusterMayContinue(reports, givingUp);
-  if (danger !== null)
-    throw new Fault('PreflightFailed', `cluster ${environment('CLUSTER')} was not changed: ${danger}`);
+  if (danger !== null) throw refuseRecovery(environment('CLUSTER'), danger);
   const [recovering, dormant, { lock, holderEnded }, archive] = await Promise.all([
     readItem('recovering'),
     readItem('dormant'),

@@ -29,7 +29,8 @@ import {
 } from '../decide/loss.ts';
 import { findUncopiedSurvivor, findWaitingData } from '../decide/recoveryPhase.ts';
 import { chooseBestCopy, isOlderThanLastStart } from '../decide/recoveryPlan.ts';
-import { fileHint, parseSnapshotUrl } from '../decide/snapshotRules.ts';
+import { fitToRecovery, rethrowFitted, toRestoreEarlier, toRestoreFile } from '../decide/refusalWays.ts';
+import { findSnapshotUrl, parseSnapshotUrl } from '../decide/snapshotRules.ts';
 import { avoidPatch } from '../planning/crashingPatch.ts';
 import { testIgnored } from '../planning/testedState.ts';
 import { checkState } from '../restoring/checkState.ts';
@@ -73,7 +74,7 @@ export const handler: Handler<'storeRecoveredData'> = async (input) => {
   const knownDamage = [...damaged, ...notLoaded.filter(isBackup).map(describeRejectedBackup)];
   const choose = (known: readonly Damage[]) =>
     isNewest ? chooseNewestData(record, copies, dormant, known) : chooseEarlierData(record, copies, known);
-  const data = alreadyStored ?? (await avoidDamage(choose, knownDamage));
+  const data = alreadyStored ?? (await avoidDamage(choose, knownDamage).catch(rethrowForRequest(record)));
   const etcdVersion = avoidPatch(data.etcdVersion, record.crashingPatch);
   await recordReturn(execution, await listOldReleases(record, copies), etcdVersion);
   const stored =
@@ -89,6 +90,11 @@ export const handler: Handler<'storeRecoveredData'> = async (input) => {
   await writeOwnRecord({ ...record, chosenAt: record.chosenAt ?? new Date().toISOString() });
   return { ...buildReport(stored), ...(await reportCompleteness(stored)) };
 };
+
+function rethrowForRequest({ cluster, from, ignore }: RecoveringRecord): (error: Error) => never {
+  const request = { action: from === null ? 'recover' : 'undo', snapshot: findSnapshotUrl(from), ignore } as const;
+  return rethrowFitted((way) => fitToRecovery(way, request, cluster));
+}
 
 /** Adds the stored data of a survivor to the copies. It can have stored that data since the recovery began. */
 async function withSurvivor(record: RecoveringRecord): Promise<RecoveringRecord> {
@@ -155,7 +161,7 @@ async function chooseNewestData(
   dormant: DormantRecord | null,
   damaged: readonly Damage[],
 ): Promise<StoredData> {
-  const { cluster, resumedAt, notLoaded = [] } = record;
+  const { resumedAt, notLoaded = [] } = record;
   const waiting = findWaitingData(dormant)?.data;
   // The last member has stored its data since the recovery began. Its agent has compared that with the archive.
   if (waiting !== undefined && copies.length === 0 && notLoaded.length === 0)
@@ -169,7 +175,7 @@ async function chooseNewestData(
   const unused = listUnusedCopies([...(await readRecordedCopies(record)), ...lastMember], { ...record, storedKeys });
   const { loss: found, ...unknownTime } = await readLoss(chosen, { archived, record: archive, unused, resumedAt });
   const loss = addUnrecordedQuorum(found, record.unrecordedQuorum);
-  if (loss && isUnconfirmed(loss, record)) throw new Fault('PreflightFailed', describeUnconfirmedLoss(loss, cluster));
+  if (loss && isUnconfirmed(loss, record)) throw new Fault('PreflightFailed', describeUnconfirmedLoss(loss, record));
   const data = await prepare().catch((error: Error) => {
     if (error instanceof DoubtfulData && hasSoundCopy(record, copies)) return error;
     throw error;
@@ -288,11 +294,11 @@ async function chooseLastEntry({ until }: RecoveringRecord, state: ChosenState):
   return 'revision' in state && isInLog ? until : findLastEntry(state);
 }
 
-function createNoDataError(notLoaded: readonly string[]): Error {
-  if (notLoaded.length === 0) return new Error(`there is no data to restore. ${fileHint}`);
-  return new Error(
-    `etcd could not load any data (${notLoaded.join(', ')}). To restore an earlier state instead, add "to" and "confirm". ${fileHint}`,
-  );
+function createNoDataError(notLoaded: readonly string[]): Fault {
+  if (notLoaded.length === 0)
+    return new Fault('PreflightFailed', 'there is no data to restore', { ways: [toRestoreFile] });
+  const ways = [toRestoreEarlier(), toRestoreFile];
+  return new Fault('PreflightFailed', `etcd could not load any data (${notLoaded.join(', ')})`, { ways });
 }
 
 function reuseStartData(data: StoredData): StoredData {

@@ -1,6 +1,9 @@
 /** The checks of a recovery for the regions in which it can neither stop the members nor prove that they are gone. */
 
 import { Fault } from '#model/reports/faults.ts';
+import type { Finding } from '#model/reports/findings.ts';
+import { joinFindings, toFinding } from '#model/reports/findings.ts';
+import { toAmend } from '#model/reports/wayOut.ts';
 import { describePossibleQuorum } from '../../advice/decide/waysWithoutRegion.ts';
 import { readGroup } from '../../aws/group.ts';
 import { listClusterInstancesIn } from '../../aws/instances.ts';
@@ -22,10 +25,9 @@ export async function requireSilentRegion(region: string): Promise<void> {
       `"giveUpRegion" is "${region}"; allowed: ${others.join(' or ') || 'none, because the cluster has one region'}`,
     );
   if ((await unlessSilent(Promise.all([readGroup(region), listClusterInstancesIn(region)]))) !== null)
-    throw new Fault(
-      'PreflightFailed',
-      `${region} answers, and its members may have the newest writes. Start the recovery without "giveUpRegion"`,
-    );
+    throw new Fault('PreflightFailed', `${region} answers, and its members may have the newest writes`, {
+      ways: [toAmend('recover without giving up that region', {}, { omits: ['giveUpRegion'] })],
+    });
 }
 
 /**
@@ -36,12 +38,16 @@ export async function requireSilentRegion(region: string): Promise<void> {
 export async function whyOldClusterMayContinue(
   reports: readonly MemberReport[],
   givingUp: string | undefined,
-): Promise<string | null> {
+): Promise<Finding | null> {
   const unfenced = [...new Set([...(givingUp ? [givingUp] : []), ...(await readGivenUpRegions())])];
   if (unfenced.length === 0) return null;
   const facts = await readMembershipFacts(reports);
   if (!(await mayRegionsBeQuorum(unfenced, reports, listPossibleVoters(facts)))) return null;
-  if (await mayRegionsBeQuorum(unfenced, reports, listRecordedVoters(facts))) return describePossibleQuorum(unfenced);
+  const danger = toFinding(describePossibleQuorum(unfenced));
+  if (await mayRegionsBeQuorum(unfenced, reports, listRecordedVoters(facts))) return danger;
   const changes = new Set(listInterruptedChanges(facts).map(({ holder, purpose }) => `"${purpose}" by ${holder}`));
-  return `a change of members was interrupted (${[...changes].join(', ')}). If etcd has made it, ${describePossibleQuorum(unfenced)}`;
+  return joinFindings(
+    [danger],
+    `a membership change was interrupted (${[...changes].join(', ')}). If etcd has applied it, `,
+  );
 }

@@ -1,6 +1,10 @@
 /** Decides what a recovery does about etcd's alarms in the data that it restores. Pure. */
+
+import type { Finding } from '#model/reports/findings.ts';
 import { getAlarmName, listHealthReasons } from '#model/reports/reasons.ts';
+import { toAmend } from '#model/reports/wayOut.ts';
 import type { MemberReport } from '../../cluster/decide/memberReports.ts';
+import type { Step } from './steps.ts';
 
 const markedCorrupt =
   'etcd had marked the data as corrupt (alarm CORRUPT), so its keys may be wrong, and the cluster would refuse all writes';
@@ -9,18 +13,23 @@ const markedCorrupt =
  * Returns why the data is not restored, or null.
  * @param alarms their names
  */
-export function findAlarmRefusal(alarms: readonly string[], acceptCorrupt = false): string | null {
+export function findAlarmRefusal(alarms: readonly string[], acceptCorrupt = false): Finding | null {
   if (acceptCorrupt || !alarms.includes('CORRUPT')) return null;
-  const others = alarms.includes('NOSPACE') ? ' It also has the alarm NOSPACE.' : '';
-  return `${markedCorrupt}.${others} To restore it anyway and clear the alarm, add "acceptCorrupt": true to the input (recover --accept-corrupt) or to restoreFrom`;
+  const others = alarms.includes('NOSPACE') ? '. It also has the alarm NOSPACE' : '';
+  return {
+    text: `${markedCorrupt}${others}`,
+    ways: [toAmend('restore it anyway and clear the alarm', { acceptCorrupt: true })],
+  };
 }
 
 /** Returns the steps of the plan, one for each alarm. */
-export function describeAlarmSteps(alarms: readonly string[]): readonly string[] {
-  const steps: Readonly<Record<string, string>> = {
+export function describeAlarmSteps(alarms: readonly string[]): readonly Step[] {
+  const steps: Readonly<Record<string, Step>> = {
     CORRUPT: 'Clear the alarm CORRUPT. Warning: etcd had marked this data as corrupt, so check its keys.',
-    NOSPACE:
-      'Warning: the data has the alarm NOSPACE. The new cluster refuses writes other than deletions until the agents disarm it, once every database has room.',
+    NOSPACE: {
+      kind: 'warning',
+      text: 'The data has the alarm NOSPACE. The new cluster refuses writes other than deletions until the agents disarm it, once every database has room.',
+    },
   };
   return alarms.flatMap((alarm) => steps[alarm] ?? []);
 }

@@ -3,6 +3,8 @@
 import { hasSeparateHttpPort } from '#model/process/flags.ts';
 import type { ClusterSettings } from '#model/record/clusterSettings.ts';
 import { summarizeNames } from '#model/reports/shortTexts.ts';
+import type { WayOut } from '#model/reports/wayOut.ts';
+import { ownProgram, toRun } from '#model/reports/wayOut.ts';
 import type { CertifiedClient } from '#model/security/clientCertificates.ts';
 import { whyRevocationIsIgnored } from '#model/security/revocations.ts';
 import { listUsers } from '#model/users/authEntries.ts';
@@ -16,6 +18,8 @@ import { isOwnUser } from '#model/users/undoChanges.ts';
 import { administrators, marks } from '#model/users/userChanges.ts';
 import type { Outlook } from './clientEffects.ts';
 import type { SnapshotFacts } from './snapshotRules.ts';
+import type { Step } from './steps.ts';
+import { ofKind } from './steps.ts';
 
 export interface RecordedAuth extends Pick<AuthRequirementFacts, 'bootstrap' | 'transport'> {
   readonly settings: Pick<ClusterSettings, 'auth' | 'users' | 'flags'> | null;
@@ -33,10 +37,11 @@ export interface AuthPlanFacts extends RecordedAuth {
 }
 
 export interface AuthPlan {
-  readonly steps: readonly string[];
+  readonly steps: readonly Step[];
   readonly warnings: readonly string[];
   /** Why clients can have access after the recovery that they lack now. That needs the operator's confirmation. */
   readonly reopens?: string;
+  readonly ways?: readonly WayOut[];
 }
 
 export function planAuth(facts: AuthPlanFacts): AuthPlan {
@@ -48,22 +53,25 @@ export function planAuth(facts: AuthPlanFacts): AuthPlan {
     `the agents cannot turn auth on or apply the users, because ${obstacle}. Unless the data has auth on, every client has full access, also a removed one`;
   const ofRevocations = findRevocationObstacle(facts);
   const warnings = [ofAuth, ofRevocations].filter((one) => one !== null);
+  const appliesUsers = isWanted && obstacle === null;
   const steps = [
     ...describeAuthOfFile(file, isWanted),
-    ...(isWanted && obstacle === null ? describeUserSteps(facts) : []),
-    ...warnings.map((warning) => `Warning: ${warning}.`),
+    ...(appliesUsers ? describeUserSteps(facts) : []),
+    ...ofKind('repeated', ...warnings.map((warning) => `Warning: ${warning}.`)),
   ];
   // A member's own newest data has auth as it is now.
   const reopens = access?.isAuthOn && facts.outlook.isOfArchive ? ofAuth : null;
-  return { steps, warnings, ...(reopens !== null && { reopens }) };
+  const ways = [toRun('review the revoked roles and permissions after the recovery', ownProgram, 'users')];
+  return { steps, warnings, ...(reopens !== null && { reopens }), ...(appliesUsers && facts.auth?.noted && { ways }) };
 }
 
-function describeAuthOfFile(file: AuthPlanFacts['file'], isWanted: boolean): readonly string[] {
+function describeAuthOfFile(file: AuthPlanFacts['file'], isWanted: boolean): readonly Step[] {
   if (file?.hasAuth) return ['The file has auth on, and it stays on. Add the user of the agents, with the role root.'];
   if (file === null || isWanted) return [];
-  return [
-    'Warning: the file has auth off, so the new cluster serves without auth until you, or the setting auth, turn it on.',
-  ];
+  return ofKind(
+    'warning',
+    'The file has auth off, so the new cluster serves without auth until you, or the setting auth, turn it on.',
+  );
 }
 
 /** The data of an earlier time can need an older release of etcd. */
@@ -131,7 +139,7 @@ function describeSuspension({ settings, auth, outlook }: AuthPlanFacts): readonl
     ...roles.map((role) => ({ user, role })),
   ]);
   const users = new Set(listWithdrawnRights(entries, auth, settings ?? {}).flatMap(({ user }) => user ?? []));
-  const rule = 'Roles and permissions that were taken back since that state give no access until users --accept';
+  const rule = 'Roles and permissions that were revoked since that state give no access until you accept them';
   return [users.size === 0 ? `${rule}.` : `${rule}. These users lose such a role: ${formatNames([...users])}.`];
 }
 

@@ -70,6 +70,6 @@ export function describeDamage(damaged: readonly Damage[]): string {
 /** Returns the warning for a restore that does not use the newest backup, or none. */
 export function describeChoice(chosen: string, skipped: readonly Damage[]): readonly string[] {
   const backups = skipped.length === 1 ? 'backup' : 'backups';
-  const fallback = `the restore skips the ${backups} ${describeDamage(skipped)}. It uses the earlier backup ${chosen}, with a longer log`;
+  const fallback = `the restore skips the ${backups} ${describeDamage(skipped)}. It uses the earlier backup ${chosen}, and replays more of the WAL`;
   return skipped.length > 0 ? [fallback] : [];
 }

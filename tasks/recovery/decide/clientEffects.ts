@@ -4,8 +4,12 @@ import { calculateShortestKeptTtl, type RevokedLeases } from '#model/data/leases
 import type { DataSize } from '#model/data/volumeSpace.ts';
 import type { StoredData } from '#model/record/dormant.ts';
 import type { RestorePoint, StoredMemberData } from '#model/record/recoveryRecord.ts';
+import type { WayOut } from '#model/reports/wayOut.ts';
+import { toAmend } from '#model/reports/wayOut.ts';
 import { getMinorFacts } from '#model/versions/minors.ts';
 import type { ArchivedState } from './archivedState.ts';
+import type { Step } from './steps.ts';
+import { ofKind } from './steps.ts';
 
 /**
  * Returns which leases to revoke in a state of the archive, also in its newest one. The age of a state counts from the
@@ -69,37 +73,60 @@ export function countLeases({ ttls, revokesLeases }: Outlook, nowMs: number): Le
 }
 
 /** Describes what clients will see, in one or two sentences for each effect. */
-export function describeClientEffects(outlook: Outlook, nowMs: number): readonly string[] {
+export function describeClientEffects(outlook: Outlook, nowMs: number): readonly Step[] {
   const { etcdVersions, running } = outlook;
   const others = running.filter((version) => !etcdVersions.includes(version));
   const unlikeRunning = others.length === 0 ? '' : `, although the members run ${others.join(' and ')} now`;
   const release =
     etcdVersions.length === 0 ? 'the release of etcd that wrote its data' : `etcd ${etcdVersions.join(' or ')}`;
-  const isV2 = etcdVersions.length > 0 && etcdVersions.every((version) => getMinorFacts(version).dataApi === 'v2');
   return [
-    `The new cluster runs ${release}${unlikeRunning}.`,
-    'Clients get no answer until the new cluster serves. Then their watches end with an error, and they have to read again.',
-    ...(isV2
+    { kind: 'release', text: `The new cluster runs ${release}${unlikeRunning}.` },
+    ...ofKind(
+      'clients',
+      'Clients get no answer until the new cluster serves. Then their watches end with an error, and they have to read again.',
+    ),
+    ...(isV2(outlook)
       ? [
           'Keys with a TTL expire at their original time. A lock whose time has not passed returns to its earlier owner.',
         ]
       : [
           describeLeases(outlook, nowMs),
-          'Clients that log in with a password get the error "invalid auth token", and log in again. Restart those that do not.',
+          ...ofKind(
+            'clients',
+            'Clients that log in with a password get the error "invalid auth token", and log in again. Restart those that do not.',
+          ),
         ]),
   ];
 }
 
-function describeLeases(outlook: Outlook, nowMs: number): string {
+function isV2({ etcdVersions }: Outlook): boolean {
+  return etcdVersions.length > 0 && etcdVersions.every((version) => getMinorFacts(version).dataApi === 'v2');
+}
+
+/** Returns how to override the choice of leases by their TTL, unless that is known to change nothing. */
+export function listLeaseWays(outlook: Outlook, nowMs: number): readonly WayOut[] {
+  if (isV2(outlook) || typeof outlook.revokesLeases !== 'object') return [];
+  const { revoked, kept } = countLeases(outlook, nowMs) ?? {};
+  return [
+    ...(revoked === 0 ? [] : [toAmend('keep all leases instead', { leases: 'keep' })]),
+    ...(kept === 0 ? [] : [toAmend('revoke all leases instead', { leases: 'revoke' })]),
+  ];
+}
+
+function describeLeases(outlook: Outlook, nowMs: number): Step {
   const { revokesLeases, mayRevoke, ttls } = outlook;
   const counts = countLeases(outlook, nowMs);
   const formatCount = (count: number) => count.toLocaleString('en');
   const unknown = typeof ttls === 'string' ? ` The leases could not be counted: ${ttls}` : '';
   const counted =
     counts === null ? unknown : ` Leases revoked: ${formatCount(counts.revoked)}, kept: ${formatCount(counts.kept)}.`;
-  if (revokesLeases === 'all') return `Revoke all leases, and delete their keys.${counted}`;
+  const kind = counts?.revoked === 0 ? 'repeated' : 'loss';
+  if (revokesLeases === 'all') return { kind, text: `Revoke all leases, and delete their keys.${counted}` };
   if (revokesLeases !== undefined)
-    return `Revoke the leases with a TTL below ${formatCount(calculateShortestKeptTtl(revokesLeases, nowMs))} s and delete their keys, so that their locks are free. A lock with a longer lease returns to its earlier owner. "leases": "keep" or "revoke" overrides that.${counted}`;
+    return {
+      kind,
+      text: `Revoke the leases with a TTL below ${formatCount(calculateShortestKeptTtl(revokesLeases, nowMs))} s and delete their keys, so that their locks are free. A lock with a longer lease returns to its earlier owner.${counted}`,
+    };
   const instead = mayRevoke ? ' If the archive is restored instead, those with a short TTL are revoked.' : '';
   return `Keep all leases with their keys. Each gets its whole TTL again, and a lock has its owner of the restored state.${instead}${counted}`;
 }

@@ -10,6 +10,8 @@ import {
   volumeBytes,
   whyVolumeIsTooSmall,
 } from '#model/data/volumeSpace.ts';
+import type { Finding } from '#model/reports/findings.ts';
+import { toIgnore } from './refusalWays.ts';
 
 /** The sizes that a plan shows. */
 export interface DataSpace {
@@ -48,18 +50,23 @@ function describeQuotaShortage({ databaseBytes: bytes }: DataSize, quotaMiB: num
  * @param checked the limits that count. The quota need not: agents start etcd with a higher one if the database needs
  * it
  */
-export function findFitRefusal(size: DataSize, limits: RecoveryLimits, checked: readonly SpaceLimit[]): string | null {
+export function findFitRefusal(
+  size: DataSize,
+  limits: RecoveryLimits,
+  checked: readonly SpaceLimit[],
+  ignore?: readonly string[],
+): Finding | null {
   const isAboveQuota = size.databaseBytes > limits.quotaMiB * mebibyte;
   const shortages = [
     checked.includes('quota') && isAboveQuota ? describeQuotaShortage(size, limits.quotaMiB) : null,
     checked.includes('volume') ? whyVolumeIsTooSmall(size, limits.dataVolumeGiB) : null,
   ].filter((text) => text !== null);
-  return shortages.length === 0 ? null : shortages.join('; ');
+  return shortages.length === 0
+    ? null
+    : { text: shortages.join('; '), ways: [toIgnore('restore it anyway', ignore, 'space')] };
 }
 
 export type SpaceLimit = 'quota' | 'volume';
-
-export const ignoreHint = 'To restore it anyway, add "ignore": ["space"]';
 
 export function listFitWarnings(size: DataSize, { quotaMiB, dataVolumeGiB }: RecoveryLimits): readonly string[] {
   const quota = describeQuotaShortage(size, quotaMiB);

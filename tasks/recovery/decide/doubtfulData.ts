@@ -4,6 +4,8 @@
  */
 import type { ArchiveRefusal } from '#model/record/recoveryRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
+import { toAmend } from '#model/reports/wayOut.ts';
+import { toRestoreEarlier } from './refusalWays.ts';
 
 /** The values of `ignore` that accept a doubtful backup, and a replay that differs. */
 export const doubtKinds = ['doubtful', 'replay'] as const;
@@ -16,17 +18,26 @@ export interface Doubt {
   readonly soundAt: string | null;
 }
 
+export interface RefusedArchive extends ArchiveRefusal {
+  /** With this `ignore`, a request uses the archive anyway. Absent in the record of 2.0. */
+  readonly ignore?: readonly string[];
+}
+
 export class DoubtfulData extends Fault {
   /** For a recovery that takes a member's data instead. */
-  readonly refusal: ArchiveRefusal;
+  readonly refusal: RefusedArchive;
 
   constructor(problem: string, soundAt: string | undefined, ignore: readonly string[]) {
-    const sound = soundAt ? `For the newest sound state, use "to": "${soundAt}"` : 'No earlier state is sound';
-    const override = `add "ignore": [${ignore.map((word) => `"${word}"`).join(', ')}]`;
-    super('PreflightFailed', `${problem}. ${sound}. To use the doubtful data anyway, ${override}`);
+    const text = soundAt ? problem : `${problem}. The archive has no earlier state without this problem`;
+    const goal = 'restore the newest state without this problem, which lacks the later writes';
+    const earlier = soundAt ? [toRestoreEarlier(soundAt, goal)] : [];
+    super('PreflightFailed', text, {
+      ways: [...earlier, toAmend('use this data although it can be wrong', { ignore })],
+    });
     this.refusal = {
       problem: `the archive is not used (${problem})`,
-      remedy: `To use the archived data anyway, ${override}`,
+      remedy: 'The archive can still have them (docs/archive.md#doubtful-data)',
+      ignore,
     };
   }
 }

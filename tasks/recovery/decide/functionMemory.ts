@@ -38,5 +38,5 @@ export function describeMemoryShortage(size: DataSize, memoryBytes: number): str
   const needed = estimateMemoryToRestore(size);
   if (needed <= memoryBytes) return null;
   const advised = Math.min(Math.ceil((1.25 * needed) / mebibyte), largestFunctionMiB);
-  return `the data needs about ${sizeText(needed)} of memory, and the function has ${sizeText(memoryBytes)}: raise recoveryMemoryMiB to ${advised}`;
+  return `the data needs about ${sizeText(needed)} of memory, and the Lambda function has ${sizeText(memoryBytes)}: raise recoveryMemoryMiB to ${advised}`;
 }

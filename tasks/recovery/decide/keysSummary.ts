@@ -1,4 +1,7 @@
 /** Judges the result of RestoreKeys, for its own output, the command and the local page. Pure. */
+
+import type { WayOut } from '#model/reports/wayOut.ts';
+import { ownProgram, toAmend, toRun } from '#model/reports/wayOut.ts';
 import type { PutKeys } from '../../../agent/protocol/recovery.ts';
 import type { KeysResult, SummarizedKeys } from '../tasks.ts';
 
@@ -18,7 +21,7 @@ export function describeTooLarge(put: PutKeys | undefined): string | null {
   const { tooLarge, neededRequestBytes } = put;
   const remedy =
     neededRequestBytes === undefined
-      ? 'No maxRequestBytes is enough for them. --out FILE saves their values, for a client to write.'
+      ? 'No maxRequestBytes is enough for them. A client has to write them (docs/archive.md#keys-that-are-too-large).'
       : `To write them, deploy maxRequestBytes of ${neededRequestBytes} or more, and then repeat the request with the same absolute times. A time such as "10m ago" would mean a later state.`;
   return `Keys that are too large for a request to etcd: ${tooLarge}. ${remedy}`;
 }
@@ -28,15 +31,15 @@ export function explainSkippedLeases({ skipped, withLeases }: PutKeys): string |
   if (skipped === 0) return null;
   return withLeases
     ? 'The leases of the skipped keys have ended, or etcd is too old to check them, so only their owners can write them again.'
-    : '--with-leases would write each skipped key that is missing and whose lease still exists. That includes locks, keys of elections and registrations that their owners have given up, which then block other clients.';
+    : 'The skipped keys can include locks, keys of elections and registrations that their owners have given up. If they are written back, they block other clients.';
 }
 
 function explainNoKeys({ deletedSince, deletedInRevision }: KeysResult): string {
   if (deletedInRevision !== undefined)
-    return 'no such key was deleted in that revision. Check the revision, and the key or prefix, with history';
+    return 'no such key was deleted in that revision. Check the revision, and the key or prefix';
   return deletedSince === undefined
     ? 'that state has no such key. Check the key or prefix, and choose a state from before the deletion'
-    : 'no such key was deleted in that period. Check the key or prefix, the period and the client with history';
+    : 'no such key was deleted in that period. Check the key or prefix, the period and the client';
 }
 
 function describeDone({ keys, put }: KeysResult): string {
@@ -50,7 +53,25 @@ function describeDone({ keys, put }: KeysResult): string {
   return `Keys written: ${put.written}.${transactions}${skipped}${existing}`;
 }
 
+function listWays({ keys, put, deletedSince, deletedInRevision, ways = [] }: KeysResult): readonly WayOut[] {
+  if (put === undefined) return ways;
+  if (put.skipped > 0 && !put.withLeases) {
+    const way = toAmend('also write each skipped key that is missing and whose lease still exists', {
+      withLeases: true,
+    });
+    return [
+      ...ways,
+      put.dryRun ? way : { ...way, remark: 'Use absolute times: "10m ago" would now mean a later time' },
+    ];
+  }
+  if (keys !== 0 || (deletedSince ?? deletedInRevision) === undefined) return ways;
+  const since = deletedSince === undefined ? [] : ['--from', deletedSince];
+  return [...ways, toRun('find the deletion', ownProgram, 'history', '--prefix', 'PREFIX', ...since)];
+}
+
 export function summarizeKeys(result: KeysResult): SummarizedKeys {
+  const ways = listWays(result);
   const missed = describeMissedKeys(result);
-  return { summary: `${missed ?? ''} ${describeDone(result)}`.trim(), isComplete: missed === null, ...result };
+  const summary = `${missed ?? ''} ${describeDone(result)}`.trim();
+  return { summary, isComplete: missed === null, ...result, ...(ways.length > 0 && { ways }) };
 }

@@ -9,7 +9,10 @@ import { describeLateArchive, type LateArchive } from '#model/data/overdueWrites
 import type { ArchiveRecord, LogPartKey } from '#model/formats/archive.ts';
 import { type DataEnd, type LogEnd, lacksEntry } from '#model/record/logEnd.ts';
 import type { RecoveringRecord, StoredMemberData, UnrecordedQuorum } from '#model/record/recoveryRecord.ts';
+import type { Finding } from '#model/reports/findings.ts';
+import { toAmend } from '#model/reports/wayOut.ts';
 import { reachesFurther } from '#model/rules/recovery.ts';
+import type { RefusedArchive } from './doubtfulData.ts';
 import { describeUnrecordedQuorum, rpoSeconds } from './unrecordedQuorum.ts';
 
 export interface Loss {
@@ -116,7 +119,7 @@ export function compareWithMembers(end: DataEnd | null, unused: readonly UnusedD
   const compared = end?.writes ?? (log.record === null ? null : countArchivedWrites(log));
   const writes = ofMember === undefined || compared === null ? null : ofMember - compared;
   if (writes !== null && writes <= 0) return null;
-  const remedy = `The copy of ${member}${key === undefined ? '' : ` in ${key}`} can still have them (docs/runbook.md#writes-lost)`;
+  const remedy = `The saved data of ${member}${key === undefined ? '' : ` in ${key}`} can still have them (docs/runbook.md#writes-lost)`;
   return { problem, until: null, writes: writes ?? 0, isCounted: writes !== null, isKnown: writes !== null, remedy };
 }
 
@@ -176,7 +179,7 @@ export const rpoText = `Nothing shows a loss beyond the RPO: the last ${rpoSecon
 
 /** Returns the sentence about the time that no record covers. */
 export function describeUnknownTime(since: string): string {
-  return `No record covers the time after ${since}, so it is unknown how long clients still wrote.`;
+  return `Neither the archive nor the DynamoDB table covers the time after ${since}, so it is unknown how long clients still wrote.`;
 }
 
 export interface UnusedReasons {
@@ -195,8 +198,8 @@ export function listUnusedCopies(
     const end = log === null ? damagedLog : { ...log, ...(writes !== undefined && { writes }) };
     if (end === undefined) return [];
     if (key !== undefined && !storedKeys.includes(key))
-      return [{ member, end, problem: `the copy ${key} is missing in the bucket` }];
-    if (log === null) return [{ member, end, key, problem: `the log of ${member} is damaged` }];
+      return [{ member, end, problem: `the saved data of ${member} is missing in the bucket (${key})` }];
+    if (log === null) return [{ member, end, key, problem: `the WAL of ${member} is damaged` }];
     if (notLoaded.includes(member)) return [{ member, end, key, problem: `etcd could not load the data of ${member}` }];
     const problem = `the data of ${member} differs from that of the other members`;
     return differing.includes(member) ? [{ member, end, key, problem }] : [];
@@ -215,7 +218,18 @@ export function describeLoss(loss: Loss, tense: 'would be' | 'are'): string {
   return `${problem}, so ${writes} ${isKnown ? tense : 'may be'} lost (${describeAmount(loss)}). ${remedy}`;
 }
 
+export interface LossChoices {
+  readonly cluster: string;
+  /** Set if the archive is not used because it is doubtful. */
+  readonly refusedArchive?: RefusedArchive | undefined;
+}
+
 /** Returns the refusal of a loss, which the confirmation overrides. */
-export function describeUnconfirmedLoss(loss: Loss, cluster: string): string {
-  return `${describeLoss(loss, 'would be')}. To recover without these writes, add "confirm": "${cluster}"`;
+export function describeUnconfirmedLoss(loss: Loss, { cluster, refusedArchive }: LossChoices): Finding {
+  const ignore = refusedArchive?.ignore;
+  const ways = [
+    ...(ignore ? [toAmend('use the archive although its data can be wrong', { ignore })] : []),
+    toAmend('recover without these writes', { confirm: cluster }),
+  ];
+  return { text: describeLoss(loss, 'would be'), ways };
 }

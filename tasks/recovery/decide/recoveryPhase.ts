@@ -9,10 +9,13 @@ import type { ArchiveRecord } from '#model/formats/archive.ts';
 import { type DormantRecord, findUncheckedData, isDormant, type StoredData } from '#model/record/dormant.ts';
 import type { LockRecord } from '#model/record/record.ts';
 import type { RecoveringRecord, StoredMemberData } from '#model/record/recoveryRecord.ts';
+import type { Finding } from '#model/reports/findings.ts';
+import { ownProgram, toAmend, toRun } from '#model/reports/wayOut.ts';
 import { findRecoveryUnderLock, hasChosen, loadAttempts, type RecoveryChoice } from '#model/rules/recovery.ts';
 import type { MemberReport } from '../../cluster/decide/memberReports.ts';
 import type { CheckedRecovery } from '../tasks.ts';
 import { describeRestorePoint } from './recoveryPlan.ts';
+import { toRestoreEarlier } from './refusalWays.ts';
 import type { Serving } from './serving.ts';
 import { findSnapshotUrl } from './snapshotRules.ts';
 
@@ -148,18 +151,26 @@ export function convertStoredDataToCopy(data: StoredData): StoredMemberData {
  * Refuses a relative time while a recovery has halted. An operator who repeats "10m ago" to continue it would begin
  * another one, to a later state.
  */
-export function listRelativeTimeRefusals({ isRelative }: CheckedRecovery, facts: PhaseFacts): readonly string[] {
-  if (!isRelative || findRecoveryPhase(facts) === 'none') return [];
+export function listRelativeTimeRefusals(request: CheckedRecovery, facts: PhaseFacts): readonly Finding[] {
+  if (!request.isRelative || findRecoveryPhase(facts) === 'none') return [];
   const to = facts.recovering?.to == null ? '' : ` to ${describeRestorePoint(facts.recovering.to)}`;
-  return [`a recovery${to} has halted. To continue it, omit "to". To restore another state, give its exact time`];
+  // The halted recovery has its own `ignore`, and a confirmation would accept another loss.
+  const omits = (['to', 'ignore', 'confirm'] as const).filter((field) => request[field] != null);
+  const ways = [
+    toAmend('continue the halted recovery', {}, { omits }),
+    toRestoreEarlier(undefined, 'restore the state of an exact time, without the later writes'),
+  ];
+  return [{ text: `a recovery${to} has halted, and a relative time now means a later state`, ways }];
 }
 
 /** Refuses another value of `leases` once the data is chosen: the leases to revoke are stored with that data. */
-export function listLeaseRefusals({ isChosen, request, continued }: ResolvedRequest): readonly string[] {
+export function listLeaseRefusals({ isChosen, request, continued }: ResolvedRequest): readonly Finding[] {
   if (!isChosen || request.leases === continued?.leases) return [];
-  return [
-    'the halted recovery has chosen its data already, and which leases it revokes. Resume it without "leases", or free the lock (docs/runbook.md#lock-held) and restore a state with "to"',
+  const ways = [
+    toAmend('continue it', {}, { omits: ['leases'] }),
+    toRun('end it, so that a new recovery to an earlier time can choose other leases', ownProgram, 'unlock'),
   ];
+  return [{ text: 'the halted recovery has chosen its data already, and which leases it revokes', ways }];
 }
 
 /** Returns whether a request names the state of the last recovery, or no state. */

@@ -5,21 +5,25 @@ import { type AdoptionRecord, blocksJoining } from '#model/record/adoption.ts';
 import type { DormantRecord } from '#model/record/dormant.ts';
 import type { LogEnd } from '#model/record/logEnd.ts';
 import type { RecoveringRecord, RestorePoint, StoredMemberData } from '#model/record/recoveryRecord.ts';
+import type { Finding, Wording } from '#model/reports/findings.ts';
+import { toFinding } from '#model/reports/findings.ts';
+import { ownProgram, toAmend, toRun, toStart } from '#model/reports/wayOut.ts';
 import { reachesFurther } from '#model/rules/recovery.ts';
 import { volumeFaultHeading } from '#model/rules/volumeFault.ts';
 import type { ClusterInstance } from '../../aws/instances.ts';
 import type { MemberReport } from '../../cluster/decide/memberReports.ts';
 import type { CheckedRecovery, RecoveryPlan } from '../tasks.ts';
 import type { ArchivedState } from './archivedState.ts';
+import type { LossChoices } from './loss.ts';
 import { type AcceptedLoss, describeUnconfirmedLoss, isUnconfirmed, type Loss } from './loss.ts';
+import { toRestoreEarlier, toRestoreFile } from './refusalWays.ts';
 import { describeMayServe, type Serving } from './serving.ts';
-import { fileHint, findSnapshotUrl } from './snapshotRules.ts';
+import { findSnapshotUrl } from './snapshotRules.ts';
 
-export interface RecoveryFacts extends AcceptedLoss {
-  readonly cluster: string;
+export interface RecoveryFacts extends AcceptedLoss, LossChoices {
   readonly request: CheckedRecovery;
   /** Why another operation prevents the recovery: it has the lock, or has not ended. */
-  readonly operationObstacles: readonly string[];
+  readonly operationObstacles: readonly Wording[];
   /** All instances of the cluster in all regions that EC2 does not report as terminated. */
   readonly instances: readonly ClusterInstance[];
   /** What the agents of the running instances report. */
@@ -75,8 +79,7 @@ export function listOldMembers({
   return reports.filter(isOld).map(({ instanceId }) => instanceId);
 }
 
-const keepNewestHint =
-  '. To keep the newest data, and end the halted recovery, free the lock (docs/runbook.md#lock-held)';
+const toKeepNewest = toRun('keep the newest data, and end the halted recovery', ownProgram, 'unlock');
 
 const isReplaced = ({ description }: MemberReport): boolean =>
   description?.problems.some(({ heading }) => heading === 'cluster-replaced') === true;
@@ -84,8 +87,8 @@ const replacedRefusal =
   'a clone has taken over its DNS names, so no member would start. Use the clone, or delete it first (docs/runbook.md#cluster-replaced)';
 
 /** Returns why the cluster is not recovered, each reason with the next step. */
-export function listRecoveryRefusals(facts: RecoveryFacts): readonly string[] {
-  const { cluster, request, archived, loss, from, copies, isChosen } = facts;
+export function listRecoveryRefusals(facts: RecoveryFacts): readonly Wording[] {
+  const { request, archived, loss, from, copies, isChosen } = facts;
   if (isChosen) return [];
   if (facts.reports.some(isReplaced)) return [replacedRefusal];
   const { to, dryRun } = request;
@@ -96,49 +99,63 @@ export function listRecoveryRefusals(facts: RecoveryFacts): readonly string[] {
   const hasData = hasMemberData || facts.hasStart;
   return [
     ...(dryRun ? [] : listObstacles(facts)),
-    ...(loss && isUnconfirmed(loss, facts) && !dryRun ? [describeUnconfirmedLoss(loss, cluster)] : []),
+    ...(loss && isUnconfirmed(loss, facts) && !dryRun ? [describeUnconfirmedLoss(loss, facts)] : []),
     ...(archived === null && from === null && (to !== null || !hasData) ? [describeMissingState(to)] : []),
   ];
 }
 
 /** Returns why an earlier state is not restored, or null. */
-function findEarlierStateRefusal({ cluster, request, from, isContinued }: RecoveryFacts): string | null {
-  if (from?.length === 0)
-    return 'there is nothing to undo: the last recovery replaced no data, or its copies have expired. To restore a time instead, use "to"';
+function findEarlierStateRefusal({ cluster, request, from, isContinued }: RecoveryFacts): Finding | null {
+  if (from?.length === 0) {
+    const text =
+      "there is nothing to undo: the last recovery replaced no data, or the old members' saved data has expired";
+    return { text, ways: [toRestoreEarlier()] };
+  }
   if (request.confirm === cluster || request.dryRun) return null;
   const state = request.to === null ? (findSnapshotUrl(from) ?? 'the last recovery') : describeRestorePoint(request.to);
-  return `the cluster will not have the writes after ${state}. Confirm that with "confirm": "${cluster}"${isContinued ? keepNewestHint : ''}`;
+  const ways = [toAmend('recover without these writes', { confirm: cluster }), ...(isContinued ? [toKeepNewest] : [])];
+  return { text: `the cluster will not have the writes after ${state}`, ways };
 }
 
 /** Returns why the newest state may need no recovery, or null. */
-function findNewestStateRefusal({ cluster, request, serving, dormant, isContinued }: RecoveryFacts): string | null {
-  if (serving.verdict === 'yes')
-    return `it answers reads and writes, and needs no recovery. To restore an earlier state, add "to" with a time, and "confirm"${isContinued ? keepNewestHint : ''}`;
-  if (serving.verdict === 'unknown' && request.confirm !== cluster)
-    return `${describeMayServe(serving)}. To stop and replace these members anyway, add "confirm": "${cluster}"`;
+function findNewestStateRefusal({ cluster, request, serving, dormant, isContinued }: RecoveryFacts): Finding | null {
+  const ways = [toRestoreEarlier(), ...(isContinued ? [toKeepNewest] : [])];
+  if (serving.verdict === 'yes') return { text: 'it answers reads and writes, and needs no recovery', ways };
+  if (serving.verdict === 'unknown' && request.confirm !== cluster) return refuseMayServe(serving, cluster);
   if (dormant === null || isContinued) return null;
-  return 'it has no members, and the next instance starts it with the stored data (docs/runbook.md#cluster-dormant). To restore another state, add "to" with a time, and "confirm"';
+  const text =
+    'it has no members, and the next instance starts it from its final backup (docs/runbook.md#cluster-dormant)';
+  return { text, ways };
+}
+
+function refuseMayServe(serving: Extract<Serving, { verdict: 'unknown' }>, cluster: string): Finding {
+  const ways = [
+    toRun('see the problems of these members', ownProgram, 'status'),
+    toAmend('stop and replace these members anyway', { confirm: cluster }),
+  ];
+  return { text: describeMayServe(serving), ways };
 }
 
 /** Returns what the operator has to do before the recovery can begin. */
 export function listObstacles(
   facts: Pick<RecoveryFacts, 'operationObstacles' | 'instances' | 'reports' | 'foreign' | 'request'>,
-): readonly string[] {
+): readonly Finding[] {
   const { operationObstacles, foreign, request } = facts;
   return [
-    ...operationObstacles,
+    ...operationObstacles.map(toFinding),
     ...describeSilentInstances(facts),
-    ...foreign.filter((name) => !request.stopped.includes(name)).map(describeForeignMember),
+    ...describeForeignMembers(foreign, request.stopped),
   ];
 }
 
 /**
  * Returns why an adoption prevents a recovery. In some phases, new instances wait, and none would start with the data.
  */
-export function listAdoptionObstacles(adoption: Pick<AdoptionRecord, 'phase'> | null): readonly string[] {
+export function listAdoptionObstacles(adoption: Pick<AdoptionRecord, 'phase'> | null): readonly Wording[] {
   if (adoption === null || !blocksJoining(adoption)) return [];
+  const ways = [toStart('reverse the rollback', 'AdoptCluster', { action: 'adopt' })];
   return adoption.phase === 'leaving'
-    ? ['an adoption is being rolled back: reverse that with {"action": "adopt"} as the input of AdoptCluster']
+    ? [{ text: 'an adoption is being rolled back', ways }]
     : [
         `only the old cluster has members (the adoption is in the phase ${adoption.phase}). Repair that cluster with its own tools. If it is lost, create another cluster from its snapshot file (restoreFrom)`,
       ];
@@ -150,50 +167,71 @@ export function describeRestorePoint(to: RestorePoint): string {
 }
 
 /** Returns the reason for a refusal if the archive does not have a state. */
-export function describeMissingState(to: RestorePoint | null): string {
-  if (to === null) return `the archive has no data of this cluster. ${fileHint}`;
-  const wayOut = 'The command backups lists the times that can be restored';
-  if (typeof to === 'string') return `the archive has no state from ${to} or before. ${wayOut}`;
-  return `the archive does not contain ${describeRestorePoint(to)}, or the release of etcd did not report revisions (before 3.4). ${wayOut}`;
+export function describeMissingState(to: RestorePoint | null): Finding {
+  if (to === null) return { text: 'the archive has no data of this cluster', ways: [toRestoreFile] };
+  const text =
+    typeof to === 'string'
+      ? `the archive has no state from ${to} or before`
+      : `the archive does not contain ${describeRestorePoint(to)}, or the release of etcd did not report revisions (before 3.4)`;
+  return { text, ways: [toRun('list the times that can be restored', ownProgram, 'backups')] };
 }
 
 /** Returns why a plan no longer applies when the lock is taken. */
 export function listChangesSincePlan(
-  { number, to, from, mayServe }: Pick<RecoveryPlan, 'number' | 'to' | 'from' | 'mayServe'>,
+  { cluster, number, to, from, mayServe }: Pick<RecoveryPlan, 'cluster' | 'number' | 'to' | 'from' | 'mayServe'>,
   { before, serving }: { readonly before: RecoveringRecord | null; readonly serving: Serving },
-): readonly string[] {
+): readonly Wording[] {
   if (before !== null && before.number >= number)
     return ['another recovery has ended since this one was planned: start it again'];
   if (to !== null || from !== null) return [];
   if (serving.verdict === 'yes') return ['the cluster answers reads and writes again, so it was not recovered'];
-  return serving.verdict === 'unknown' && mayServe === undefined ? [describeMayServe(serving)] : [];
+  return serving.verdict === 'unknown' && mayServe === undefined ? [refuseMayServe(serving, cluster)] : [];
 }
 
-function describeForeignMember(name: string): string {
-  return `${name} is a member, but no instance of this cluster, and may continue to accept writes. Stop its etcd permanently, then add "stopped": ["${name}"]`;
+function describeForeignMembers(foreign: readonly string[], stopped: readonly string[]): readonly Finding[] {
+  const running = foreign.filter((name) => !stopped.includes(name));
+  const goal = `confirm that you have stopped etcd on ${running.join(', ')}`;
+  return running.map((name) => ({
+    text: `${name} is an unmanaged member, which this cluster cannot stop, and may continue to accept writes. Stop its etcd permanently`,
+    ways: [toAmend(goal, { stopped: [...stopped, ...running] })],
+  }));
 }
 
 /** Returns a reason for each instance that does not answer: it may hold newer writes, or serve clients. */
 export function describeSilentInstances({
   instances,
   reports,
-}: Pick<RecoveryFacts, 'instances' | 'reports'>): readonly string[] {
+}: Pick<RecoveryFacts, 'instances' | 'reports'>): readonly Finding[] {
   return instances.flatMap((instance) => describeSilentInstance(instance, reports));
 }
 
 function describeSilentInstance(
   { instanceId, region, state }: ClusterInstance,
   reports: readonly MemberReport[],
-): string[] {
+): Finding[] {
   if (state === 'shutting-down') return [];
   const report = reports.find((one) => one.instanceId === instanceId);
   const lacksVolume = report?.description?.problems.some(({ heading }) => heading === volumeFaultHeading);
   if (report?.description && !lacksVolume) return [];
   const silent = state === 'running' ? `its agent does not answer: ${report?.problem}` : `it is ${state}`;
   const problem = lacksVolume ? 'its data volume cannot be read' : silent;
-  return [
-    `${instanceId} may hold newer data, and ${problem}. Repair or start it. If that is not possible, run: aws ec2 create-snapshots --region ${region} --instance-specification InstanceId=${instanceId} && aws ec2 terminate-instances --region ${region} --instance-ids ${instanceId}`,
+  const ec2 = (goal: string, command: string, ...options: string[]) =>
+    toRun(goal, 'aws', 'ec2', command, '--region', region, ...options);
+  const ways = [
+    ec2(
+      `save the volumes of ${instanceId}, if you cannot repair or start it`,
+      'create-snapshots',
+      '--instance-specification',
+      `InstanceId=${instanceId}`,
+    ),
+    ec2(
+      `terminate ${instanceId}, only after its volumes are saved`,
+      'terminate-instances',
+      '--instance-ids',
+      instanceId,
+    ),
   ];
+  return [{ text: `${instanceId} may hold newer data, and ${problem}. Repair or start it`, member: instanceId, ways }];
 }
 
 /** Returns whether the archive has nothing since the cluster last started from stored data. */

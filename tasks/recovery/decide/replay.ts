@@ -74,7 +74,7 @@ export async function findDifference(
 
 /** Describes a difference, as part of a message. */
 export function describeDifference({ atMs, replayed, members }: ReplayDifference): string {
-  return `the replayed log has the revision ${replayed} at ${new Date(atMs).toISOString()}, but the members had ${members}`;
+  return `the replayed WAL has the revision ${replayed} at ${new Date(atMs).toISOString()}, but the members had ${members}`;
 }
 
 /** Describes a difference and its possible cause. */

@@ -62,7 +62,7 @@ function explainUnknownServing(agents: readonly Description[]): string {
   if (rejected !== null)
     return `Agents without etcd user: ${rejected.text} (docs/runbook.md#${rejected.heading}). A recovery keeps the users, so it does not fix this`;
   const reasons = agents.flatMap(({ health }) => (health.verdict === 'healthy' ? [] : health.reasons.slice(-2)));
-  return `Their agents get no answer (${reasons.join('; ')}). Fix what the status reports first`;
+  return `Their agents get no answer (${reasons.join('; ')}). Repair these members first`;
 }
 
 /** Describes which members may be serving, and why that is unknown. */

@@ -1,6 +1,9 @@
 /** Decides whether a file of `etcdctl snapshot save` can become the data of a cluster. Pure. */
 import type { RecoveringRecord } from '#model/record/recoveryRecord.ts';
+import type { Finding, Wording } from '#model/reports/findings.ts';
+import { toAmend } from '#model/reports/wayOut.ts';
 import { compareVersions, isOlderMinor, parseMinor } from '#model/versions/versions.ts';
+import { toIgnore } from './refusalWays.ts';
 
 export const snapshotUrlForm = 'the URL of a file in S3, such as "s3://BUCKET/snapshots/etcd.db"';
 
@@ -14,31 +17,37 @@ export function parseSnapshotUrl(url: unknown): { readonly bucket: string; reado
 /** A snapshot is the database, whose size is a multiple of 512, and its SHA-256 (etcdutl: hasChecksum). */
 export const checksumBytes = 32;
 
-export const cutShort = 'it is cut short. Upload it again, or use another copy';
+export const cutShort = 'it is cut short. Upload it again, or use another file';
 
-export const wrongChecksum = `its checksum is wrong: it is damaged or cut short. Upload it again, or use another copy. If there is none, remove its last ${checksumBytes} bytes, and add "acceptDatabaseFile": true. Some values can then be wrong`;
+const toAcceptDatabaseFile = (goal: string) => toAmend(goal, { acceptDatabaseFile: true });
+
+export const wrongChecksum: Finding = {
+  text: `its checksum is wrong: it is damaged or cut short. Upload it again, or use another file. If there is none, remove its last ${checksumBytes} bytes`,
+  ways: [toAcceptDatabaseFile('restore the shortened file, although some values can be wrong')],
+};
 
 export const databaseFileWarning =
-  'the file is a database without a checksum. It can lack the last writes of its member, which were only in the log, and etcd has checked its structure but not its values';
-
-/** The last resort if no source can be restored as it is. */
-export const fileHint =
-  'If you have a file of etcdctl snapshot save, or the member/snap/db of a member, restore that (docs/archive.md#snapshot-files)';
+  'the file is a database without a checksum. It can lack the last writes of its member, which were only in the WAL, and etcd has checked its structure but not its values';
 
 /** Returns why a database of this size is no whole snapshot; null if only its checksum is left to check. */
-export function findFormRefusal(bytes: number, acceptsDatabaseFile = false): string | null {
+export function findFormRefusal(bytes: number, acceptsDatabaseFile = false): Wording | null {
   if (bytes % 512 === checksumBytes) return null;
   if (bytes % 512 !== 0) return cutShort;
   if (acceptsDatabaseFile) return null;
-  return 'it has no checksum: it is cut short, or a copy of member/snap/db, which can lack the last writes. To restore such a copy if etcd finds it intact, add "acceptDatabaseFile": true';
+  return {
+    text: 'it has no checksum: it is cut short, or a copy of member/snap/db, which can lack the last writes',
+    ways: [toAcceptDatabaseFile('restore such a database file if etcd finds it intact')],
+  };
 }
 
 export const emptyWarning = 'the snapshot file has no keys, so the cluster starts without any';
 
 /** @param ignore of the request, which the override has to repeat */
-export function describeEmptySnapshot(ignore: readonly string[] = []): string {
-  const override = [...ignore, 'empty'].map((word) => `"${word}"`).join(', ');
-  return `it is empty: it has no keys. A snapshot never has keys of the v2 API, which move only by an adoption (docs/adopting.md). To restore it anyway, add "ignore": [${override}]`;
+export function describeEmptySnapshot(ignore?: readonly string[]): Finding {
+  return {
+    text: 'it is empty: it has no keys. A snapshot never has keys of the v2 API, which move only by an adoption (docs/adopting.md)',
+    ways: [toIgnore('restore it anyway', ignore, 'empty')],
+  };
 }
 
 export interface SnapshotFacts {
@@ -65,7 +74,7 @@ export interface SnapshotTarget {
   /** With `empty`, it takes a file without keys. */
   readonly ignore?: readonly string[] | undefined;
   /** Returns why the cluster cannot hold a database of this size. Absent: any size is accepted. */
-  readonly sizeRefusal?: (databaseBytes: number) => string | null;
+  readonly sizeRefusal?: (databaseBytes: number) => Wording | null;
 }
 
 /** No older release loads what etcdutl restores, or takes the common name of a certificate for its user. */

@@ -4,7 +4,9 @@
  * a revision is verified by its restore. Pure.
  */
 import { parseBackupKey, parsePartKey } from '#model/formats/archive.ts';
+import type { Finding } from '#model/reports/findings.ts';
 import { type ArchivedState, getLastArchivedIndex } from './archivedState.ts';
+import { toRestoreEarlier } from './refusalWays.ts';
 
 /** How far the cluster has archived its log, whatever is left of it in the bucket. */
 export interface ArchiveEnd {
@@ -73,11 +75,11 @@ export function findFlaw(state: ArchivedState, evidence: Evidence, nowMs: number
   if (isBeingCopied) return null;
   const { archive } = state.backup;
   if (state.endsAtGap || (end?.archive === archive && end.index > getLastArchivedIndex(state)))
-    return buildFlaw('incomplete', `the archived log lacks the entry ${getLastArchivedIndex(state) + 1}`);
+    return buildFlaw('incomplete', `the archived WAL lacks the entry ${getLastArchivedIndex(state) + 1}`);
   if (end === null || end.archive <= archive) return null;
   // The same cluster begins another archive only if etcd has deleted entries before they were archived.
   if (!end.isOfSuccessor) {
-    const problem = `the archived log lacks the entry ${getLastArchivedIndex(state) + 1}, and has begun again later`;
+    const problem = `the archived WAL lacks the entry ${getLastArchivedIndex(state) + 1}, and continues only after a gap`;
     return { ...buildFlaw('incomplete', problem), hasBegunAgain: true };
   }
   return buildFlaw('replaced', 'the cluster was recovered, and has no backup of its new data yet');
@@ -90,7 +92,8 @@ const remedies: Readonly<Record<Flaw['kind'], string>> = {
 };
 
 /** Returns the refusal of a state with a flaw. */
-export function describeFlaw({ kind, problem, reached, until, hasBegunAgain }: Flaw): string {
+export function describeFlaw({ kind, problem, reached, until, hasBegunAgain }: Flaw): Finding {
   const remedy = hasBegunAgain ? 'Wait for the next backup (docs/runbook.md#archive-has-gaps)' : remedies[kind];
-  return `${problem}, so writes from ${reached} to ${until} may be missing. ${remedy}, or set "to": "${reached}" to omit the later writes`;
+  const text = `${problem}, so writes from ${reached} to ${until} may be missing. ${remedy}`;
+  return { text, ways: [toRestoreEarlier(reached)] };
 }

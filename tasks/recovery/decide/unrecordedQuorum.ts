@@ -63,5 +63,5 @@ function getLastSeenMs(name: string, { notes, recordedUntilMs, lastIndex, lacksA
 /** Returns the beginning of a message. */
 export function describeUnrecordedQuorum({ members, since, until }: UnrecordedQuorum): string {
   const period = until === null ? `after ${since}` : `from ${since} to ${until}`;
-  return `the lost voters ${members.join(', ')} were a quorum, and may have run ${period} without the archive`;
+  return `the lost voters ${members.join(', ')} were a quorum, and may have accepted writes ${period} that were not archived`;
 }

@@ -91,7 +91,7 @@ export async function readRequests(
  * etcd is busy, but not by this long.
  */
 export const compareEveryMs = 10_000;
-const noBackup = 'no backup leads to this part of the log';
+const noBackup = 'the archive has no backup from which this part of the WAL can be replayed';
 
 /** The agents check their members with writes. */
 const isHealthCheck = ({ key, write, isV2 }: Change) =>

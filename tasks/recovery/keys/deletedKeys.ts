@@ -6,6 +6,7 @@ import type { ArchiveRecord } from '#model/formats/archive.ts';
 import type { Damage } from '#model/record/recoveryRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { encodeUtf8 } from '#model/reports/usersText.ts';
+import type { WayOut } from '#model/reports/wayOut.ts';
 import { noLease, prefixRange, requestedRange } from '#storage/apply/requests.ts';
 import { getDatabasePath } from '#storage/bbolt/database.ts';
 import { unpackMember } from '#storage/dataArchive.ts';
@@ -18,6 +19,7 @@ import { findLastSoundTime } from '../choosing/missingState.ts';
 import { parseBackupKeys } from '../decide/archivedState.ts';
 import { describeDamage, doubtReason, findDoubtfulBackups } from '../decide/backupChoice.ts';
 import { type Doubt, judgeDoubts } from '../decide/doubtfulData.ts';
+import { fitToDeletions, rethrowFitted } from '../decide/refusalWays.ts';
 import { type Bucket, listBackups, readDescription } from '../history/bucket.ts';
 import { narrowToArchive } from '../history/log.ts';
 import { withWorkspace } from '../restoring/workspace.ts';
@@ -35,6 +37,7 @@ export async function readDeletedKeys(request: CheckedKeys & KeyRange, object: s
   const toMs = Math.min(Date.now(), deletedUntil === undefined ? Number.POSITIVE_INFINITY : Date.parse(deletedUntil));
   if (deletedSince !== undefined && Date.parse(deletedSince) >= toMs)
     throw new Fault('InvalidInput', `deletedSince is "${deletedSince}"; allowed: a time in the past`);
+  const fit = (way: WayOut) => fitToDeletions(way, { ...request });
   return withWorkspace(async ({ folder }) => {
     const bucket = openBucket(folder);
     const fromMs =
@@ -51,13 +54,10 @@ export async function readDeletedKeys(request: CheckedKeys & KeyRange, object: s
       client: deletedBy === undefined ? undefined : encodeUtf8(deletedBy),
     });
     warnings.push(...judgeDoubts(doubts, request.ignore));
-    const {
-      refusal,
-      incomplete,
-      warnings: ofHistory,
-    } = judgeUndo({ request, period: { fromMs, toMs }, found, record });
+    const verdict = judgeUndo({ request, period: { fromMs, toMs }, found, record });
+    const { refusal, incomplete, ways } = verdict;
     if (refusal !== null) throw new Fault('PreflightFailed', refusal);
-    warnings.push(...ofHistory);
+    warnings.push(...verdict.warnings);
     const [first] = found.keys.values();
     return {
       object,
@@ -67,8 +67,9 @@ export async function readDeletedKeys(request: CheckedKeys & KeyRange, object: s
       ...(revision !== undefined && { deletedInRevision: revision }),
       ...(incomplete !== null && { incomplete }),
       ...(warnings.length > 0 && { warnings }),
+      ...(ways.length > 0 && { ways: ways.map(fit) }),
     };
-  });
+  }).catch(rethrowFitted(fit));
 }
 
 /**

@@ -128,7 +128,9 @@ async function replay(
 
   async function requireTime(): Promise<void> {
     if (getTimeLeftMs() > 0) return;
-    throw new FunctionTooSmall('the function cannot read the whole log of the period in time: use shorter periods');
+    throw new FunctionTooSmall(
+      'the Lambda function cannot read the whole WAL of the period in time: use shorter periods',
+    );
   }
 
   await readChanges(

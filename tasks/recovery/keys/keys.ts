@@ -2,6 +2,7 @@
 
 import { stat } from 'node:fs/promises';
 import { Fault } from '#model/reports/faults.ts';
+import { ownProgram, toAmend, toRun } from '#model/reports/wayOut.ts';
 import { getMinorFacts, needsV2Flag, servesV2Api } from '#model/versions/minors.ts';
 import { appendChecksum, getDatabasePath } from '#storage/bbolt/database.ts';
 import { keysOf } from '../../../agent/clients/etcd/etcdKeys.ts';
@@ -109,16 +110,19 @@ async function readBehindMs(execution: string): Promise<number | 'unknown' | 'no
 const healthyWithinMs = 25_000;
 
 /** @throws Fault `PreflightFailed` if no member accepts writes */
-async function awaitHealthyMember(execution: string): Promise<{ readonly instanceId: string }> {
+async function awaitHealthyMember(
+  execution: string,
+  request: Partial<CheckedKeys>,
+): Promise<{ readonly instanceId: string }> {
   for await (const _ of attempts({ everyMs: 1_000, withinMs: healthyWithinMs })) {
     const reports = await describeRunning(await clusterInstances(), execution);
     const member = reports.find(({ description }) => description?.health.verdict === 'healthy');
     if (member !== undefined) return member;
   }
-  throw new Fault(
-    'PreflightFailed',
-    'no member accepts writes: see etcd-appliance status. The keys can still be read without "put"',
-  );
+  const omits = (['put', 'dryRun', 'onlyMissing', 'withLeases'] as const).filter((field) => request[field]);
+  const ignore = request.ignore?.includes('space') && { ignore: request.ignore.filter((check) => check !== 'space') };
+  const ways = [toRun('see why', ownProgram, 'status'), toAmend('only read the keys', { ...ignore }, { omits })];
+  throw new Fault('PreflightFailed', 'no member accepts writes', { ways });
 }
 
 /**
@@ -126,7 +130,7 @@ async function awaitHealthyMember(execution: string): Promise<{ readonly instanc
  * @throws Fault `PreflightFailed` if none accepts writes
  */
 export const putKeys: Handler<'putKeys'> = async ({ execution, object, request = {}, taskToken }) => {
-  const member = await awaitHealthyMember(execution);
+  const member = await awaitHealthyMember(execution, request);
   const id = `${execution.split(':').at(-1)}/put-keys/${member.instanceId}`;
   const { onlyMissing, withLeases, dryRun, ignore = [] } = request;
   const input = {

@@ -1,7 +1,12 @@
 /** Decides what each doubt about the history means for an undo of deletions. Pure; times are epoch milliseconds. */
 import { exactMs } from '#model/data/timeline.ts';
 import type { ArchivedBackupKey, ArchiveRecord } from '#model/formats/archive.ts';
+import type { Finding } from '#model/reports/findings.ts';
+import { joinFindings } from '#model/reports/findings.ts';
+import type { WayOut } from '#model/reports/wayOut.ts';
+import { toAmend } from '#model/reports/wayOut.ts';
 import type { Doubt } from '../decide/doubtfulData.ts';
+import { toRestoreEarlier } from '../decide/refusalWays.ts';
 import type { ForEachDoubt, Note, Period } from '../history/log.ts';
 import type { CheckedKeys } from '../tasks.ts';
 import type { Deletions } from './findDeletions.ts';
@@ -13,22 +18,23 @@ export interface UndoFacts {
   readonly record: ArchiveRecord | null;
 }
 
-interface Finding {
+interface UndoFinding extends Finding {
   /** `refusal`: no key is returned. `unseen`: why further keys can have been deleted. */
   readonly effect: 'refusal' | 'unseen' | 'warning';
-  readonly text: string;
 }
 
 export interface UndoVerdict {
-  readonly refusal: string | null;
+  readonly refusal: Finding | null;
   /** As in the result of RestoreKeys. */
   readonly incomplete: string | null;
   readonly warnings: readonly string[];
+  /** Of an incomplete result. */
+  readonly ways: readonly WayOut[];
 }
 
 const mostNamedGaps = 5;
 const formatTime = (atMs: number) => new Date(atMs).toISOString();
-const findIf = (applies: boolean, effect: Finding['effect'], text: string): Finding[] =>
+const findIf = (applies: boolean, effect: UndoFinding['effect'], text: string): UndoFinding[] =>
   applies ? [{ effect, text }] : [];
 
 /** Returns until when the archive has all writes of clients. */
@@ -36,7 +42,7 @@ export const getReachedMs = (record: ArchiveRecord | null): number =>
   record === null ? 0 : Date.parse(record.quietUntil ?? record.at);
 
 /** Each gets the notes of its kind, also if there are none. */
-const judges: ForEachDoubt<(notes: readonly Note[], facts: UndoFacts) => readonly Finding[]> = {
+const judges: ForEachDoubt<(notes: readonly Note[], facts: UndoFacts) => readonly UndoFinding[]> = {
   gap: describeGaps,
   // A member can have brought deletions into the new cluster that the old one had not archived.
   restored: (notes) => [
@@ -59,7 +65,7 @@ const judges: ForEachDoubt<(notes: readonly Note[], facts: UndoFacts) => readonl
 
 export function judgeUndo(facts: UndoFacts): UndoVerdict {
   const { notes, keys, v2Requests, leaseEnds } = facts.found;
-  const leasesText = `keys that have ended with their lease cannot be put back: ${leaseEnds}`;
+  const leasesText = `keys that were deleted with their lease cannot be restored: ${leaseEnds}`;
   const findings = [
     ...Object.entries(judges).flatMap(([kind, judge]) =>
       judge(
@@ -69,29 +75,30 @@ export function judgeUndo(facts: UndoFacts): UndoVerdict {
     ),
     ...findIf(leaseEnds > 0, 'warning', leasesText),
   ];
-  const listTexts = (effect: Finding['effect']) =>
+  const listTexts = (effect: UndoFinding['effect']) =>
     findings.filter((one) => one.effect === effect).map(({ text }) => text);
   const unseen = listTexts('unseen').join(', and ');
   // Leases end all the time. That only makes an undo incomplete if nothing else explains the missing keys.
   const hasOnlyLeaseEnds = leaseEnds > 0 && keys.size === 0 && (facts.request.put || facts.request.dryRun);
   const causes = [
-    unseen !== '' &&
-      `further keys can have been deleted, because ${unseen}. To put back what existed at one time, use "to" and "onlyMissing": true`,
+    unseen !== '' && `further keys can have been deleted, because ${unseen}`,
     v2Requests > 0 &&
       'clients have requested deletions through the v2 API, whose keys return only with the whole cluster',
     hasOnlyLeaseEnds && leasesText,
   ];
+  const refusals = findings.filter(({ effect }) => effect === 'refusal');
   return {
-    refusal: listTexts('refusal').join('; ') || null,
+    refusal: refusals.length === 0 ? null : joinFindings(refusals),
     incomplete: causes.filter(Boolean).join('; ') || null,
     warnings: listTexts('warning'),
+    ways: unseen === '' ? [] : [toRestoreEarlier(undefined, 'restore the keys that existed at one time')],
   };
 }
 
-function describeGaps(notes: readonly Note[]): readonly Finding[] {
+function describeGaps(notes: readonly Note[]): readonly UndoFinding[] {
   return notes.slice(0, mostNamedGaps).map(({ fromMs, toMs }) => ({
     effect: 'unseen',
-    text: `the archive has no log from ${formatTime(fromMs)} to ${formatTime(toMs)}`,
+    text: `the archive has no WAL from ${formatTime(fromMs)} to ${formatTime(toMs)}`,
   }));
 }
 
@@ -127,14 +134,14 @@ function findUntimedKeys({ keys }: Deletions, mayBeOutside: (when: Period) => bo
   return untimed.count === 0 ? null : untimed;
 }
 
-function judgeBeginning({ found, period }: UndoFacts): readonly Finding[] {
+function judgeBeginning({ found, period }: UndoFacts): readonly UndoFinding[] {
   const untimed = findUntimedKeys(found, ({ fromMs }) => fromMs < period.fromMs - exactMs);
   if (untimed === null) return [];
   return [refuseTime('deletedSince', untimed, untimed.fromMs, untimed.toMs < period.toMs ? untimed.toMs : null)];
 }
 
 /** A period without `deletedUntil` has every deletion so far. */
-function judgeEnd({ found, period, request }: UndoFacts): readonly Finding[] {
+function judgeEnd({ found, period, request }: UndoFacts): readonly UndoFinding[] {
   const untilMs = request.deletedUntil === undefined ? Infinity : Date.parse(request.deletedUntil);
   const untimed = findUntimedKeys(found, ({ toMs }) => toMs > untilMs + exactMs);
   if (untimed === null) return [];
@@ -147,12 +154,11 @@ function refuseTime(
   { count, fromMs, toMs }: UntimedKeys,
   includingMs: number,
   excludingMs: number | null,
-): Finding {
+): UndoFinding {
   const side = field === 'deletedSince' ? 'before' : 'after';
-  const problem = `${count} of the keys may have been deleted ${side} the period, because the archive has no exact times from ${formatTime(fromMs)} to ${formatTime(toMs)}`;
-  const excluding = excludingMs === null ? '' : `. To leave them out, use "${field}": "${formatTime(excludingMs)}"`;
-  return {
-    effect: 'refusal',
-    text: `${problem}. To include them, use "${field}": "${formatTime(includingMs)}"${excluding}`,
-  };
+  const text = `${count} of the keys may have been deleted ${side} the period, because the archive has no exact times from ${formatTime(fromMs)} to ${formatTime(toMs)}`;
+  const toMove = (verb: string, atMs: number) =>
+    toAmend(`${verb} the keys that may have been deleted ${side} the period`, { [field]: formatTime(atMs) });
+  const ways = [toMove('include', includingMs), ...(excludingMs === null ? [] : [toMove('leave out', excludingMs)])];
+  return { effect: 'refusal', text, ways };
 }

@@ -1,12 +1,14 @@
 /** Keeps a recovery from starting the new cluster with a patch release on which the old members crash. */
 
 import type { RecoveringRecord } from '#model/record/recoveryRecord.ts';
+import type { Finding } from '#model/reports/findings.ts';
 import { describeError, logIfProgrammingError } from '../../../agent/host/errors.ts';
 import { readItem } from '../../aws/record.ts';
 import { requireObtainable } from '../../steps/storeRelease.ts';
 import { listPatches } from '../../upgrade/decide/revival.ts';
 import { crashesOn } from '../../upgrade/decide/rollback.ts';
 import type { ClusterFacts } from '../cluster/readCluster.ts';
+import { getWays } from '../decide/refusalWays.ts';
 
 type CrashingPatch = RecoveringRecord['crashingPatch'];
 
@@ -17,7 +19,7 @@ type CrashingPatch = RecoveringRecord['crashingPatch'];
 export async function readCrashingPatch(
   { reports, serving }: Pick<ClusterFacts, 'reports' | 'serving'>,
   recorded: CrashingPatch,
-): Promise<{ readonly crashingPatch: CrashingPatch; readonly patchWarnings: readonly string[] }> {
+): Promise<{ readonly crashingPatch: CrashingPatch; readonly patchWarnings: readonly Finding[] }> {
   const unchanged = { crashingPatch: recorded, patchWarnings: [] };
   if (serving.verdict === 'yes') return unchanged;
   const patch = listPatches(await readItem('upgrade')).find(({ to }) =>
@@ -30,8 +32,8 @@ export async function readCrashingPatch(
     return { crashingPatch: { from, to }, patchWarnings: [] };
   } catch (error) {
     logIfProgrammingError(error);
-    const warning = `the new cluster starts with etcd ${to}, on which the old members crash, because ${from} is not available: ${describeError(error)}`;
-    return recorded === undefined ? { ...unchanged, patchWarnings: [warning] } : unchanged;
+    const text = `the new cluster starts with etcd ${to}, on which the old members crash, because ${from} is not available: ${describeError(error)}`;
+    return recorded === undefined ? { ...unchanged, patchWarnings: [{ text, ways: getWays(error) }] } : unchanged;
   }
 }
 

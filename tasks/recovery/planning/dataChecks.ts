@@ -2,23 +2,17 @@
 
 import { withoutOversized } from '#model/data/oversize.ts';
 import { type DataSize, spaceToRestore } from '#model/data/volumeSpace.ts';
-import { Fault } from '#model/reports/faults.ts';
 import { functionMemoryBytes, recoveryLimits } from '../../aws/environment.ts';
 import { readDescription } from '../archive/archive.ts';
 import { readLeastSize } from '../archive/backupSize.ts';
 import type { ChosenState } from '../choosing/chooseState.ts';
 import { describeAlarmSteps, findAlarmRefusal, listReportedAlarms } from '../decide/alarmPlan.ts';
 import type { Outlook } from '../decide/clientEffects.ts';
-import {
-  calculateSpace,
-  type DataSpace,
-  describeSpace,
-  findFitRefusal,
-  ignoreHint,
-  listFitWarnings,
-} from '../decide/dataFit.ts';
+import { calculateSpace, type DataSpace, describeSpace, findFitRefusal, listFitWarnings } from '../decide/dataFit.ts';
 import { estimateMemoryToRestore } from '../decide/functionMemory.ts';
 import type { RecoveryFacts } from '../decide/recoveryPlan.ts';
+import { refuseRecovery } from '../decide/refusalWays.ts';
+import type { Step } from '../decide/steps.ts';
 import { checkState } from '../restoring/checkState.ts';
 import type { RecoveryPlan } from '../tasks.ts';
 import type { Origin, TestedState } from './outlook.ts';
@@ -31,11 +25,11 @@ import type { Origin, TestedState } from './outlook.ts';
 export function planAlarms(
   { cluster, request: { to, acceptCorrupt }, from, reports }: RecoveryFacts,
   outlook: Outlook | null,
-): Pick<RecoveryPlan, 'acceptCorrupt' | 'alarms' | 'steps'> {
+): Pick<RecoveryPlan, 'acceptCorrupt' | 'alarms'> & { readonly steps: readonly Step[] } {
   const isOfMembers = outlook !== null && to === null && from === null;
   const alarms = outlook?.alarms ?? (isOfMembers ? listReportedAlarms(reports) : []);
   const refusal = findAlarmRefusal(alarms, acceptCorrupt);
-  if (refusal !== null) throw new Fault('PreflightFailed', `cluster ${cluster} was not changed: ${refusal}`);
+  if (refusal !== null) throw refuseRecovery(cluster, refusal);
   return {
     ...(acceptCorrupt && { acceptCorrupt }),
     ...(alarms.length > 0 && { alarms }),
@@ -83,9 +77,8 @@ export async function planSpace(facts: SpaceFacts, outlook: Outlook | null): Pro
   const size = limits && outlook && (outlook.size ?? (await estimateLeastSize(facts)));
   if (limits === null || size === null) return { fields: {}, steps: [], warnings: [] };
   const mayRefuse = (request.to !== null || from !== null) && !isContinued && !request.ignore?.includes('space');
-  const refusal = mayRefuse ? findFitRefusal(size, limits, ['volume']) : null;
-  if (refusal !== null)
-    throw new Fault('PreflightFailed', `cluster ${cluster} was not changed: ${refusal}. ${ignoreHint}`);
+  const refusal = mayRefuse ? findFitRefusal(size, limits, ['volume'], request.ignore) : null;
+  if (refusal !== null) throw refuseRecovery(cluster, refusal);
   const warnings = listFitWarnings(size, limits);
   if (size.databaseBytes === 0) return { fields: {}, steps: [], warnings };
   const memory = {

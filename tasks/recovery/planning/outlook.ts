@@ -12,7 +12,6 @@ import type { ArchivedState } from '../decide/archivedState.ts';
 import { getArchiveLeaseRule, getCopyLeaseRule, getStartLeaseRule, type Outlook } from '../decide/clientEffects.ts';
 import { findLastStart, findWaitingData } from '../decide/recoveryPhase.ts';
 import { holdsData, isOlderThanLastStart, type RecoveryFacts, rankCopies } from '../decide/recoveryPlan.ts';
-import { fileHint } from '../decide/snapshotRules.ts';
 import { type Contents, testState, testStoredData } from '../restoring/restored.ts';
 import type { RecoveryPlan } from '../tasks.ts';
 import { avoidPatch } from './crashingPatch.ts';
@@ -81,8 +80,7 @@ export async function readOutlook(
 /** No member serves with other data, so only etcd's own verdict fails the plan. */
 const rulesOfOutlook: TestRules = {
   isRejection: (error) => error instanceof NotLoaded,
-  describeRefusal: (rejections) =>
-    `etcd rejects all data that the recovery could use: ${rejections}. To restore an earlier state instead, add "to" and "confirm". ${fileHint}`,
+  refusal: 'etcd rejects all data that the recovery could use',
 };
 
 async function predictSource(facts: RecoveryFacts, clusterFacts: ClusterFacts, until: number | null): Promise<Source> {

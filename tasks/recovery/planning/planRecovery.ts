@@ -1,14 +1,18 @@
 /** The task that plans a recovery. It stops no member, and its result is the output of a dry run. */
 import type { ArchiveRefusal, Damage } from '#model/record/recoveryRecord.ts';
-import { Fault } from '#model/reports/faults.ts';
+import type { Finding } from '#model/reports/findings.ts';
+import { toFinding } from '#model/reports/findings.ts';
+import type { WayOut } from '#model/reports/wayOut.ts';
+import { toAmend } from '#model/reports/wayOut.ts';
 import { chooseRaisingRelease } from '../../../agent/restore/raiseRevisions.ts';
+import { environment } from '../../aws/environment.ts';
 import type { Handler } from '../../operations.ts';
 import { requireObtainable, handler as storeRelease } from '../../steps/storeRelease.ts';
 import { avoidDamage } from '../archive/damage.ts';
 import { findState } from '../choosing/chooseState.ts';
 import { type ClusterFacts, readAuthFacts, readCluster } from '../cluster/readCluster.ts';
 import { planAuth } from '../decide/authPlan.ts';
-import { countLeases, describeClientEffects, type Outlook } from '../decide/clientEffects.ts';
+import { countLeases, describeClientEffects, listLeaseWays, type Outlook } from '../decide/clientEffects.ts';
 import { DoubtfulData } from '../decide/doubtfulData.ts';
 import { type AcceptedLoss, describeLoss } from '../decide/loss.ts';
 import { planDuration } from '../decide/recoveryDuration.ts';
@@ -20,8 +24,10 @@ import {
   resolveRequest,
 } from '../decide/recoveryPhase.ts';
 import { listOldMembers, listRecoveryRefusals, type RecoveryFacts } from '../decide/recoveryPlan.ts';
-import { describeRecoverySteps } from '../decide/recoverySteps.ts';
+import { describeRecoverySteps, listStepWays } from '../decide/recoverySteps.ts';
+import { fitToRecovery, refuseRecovery, rethrowFitted } from '../decide/refusalWays.ts';
 import { findSnapshotUrl } from '../decide/snapshotRules.ts';
+import { ofKind, toStepFields } from '../decide/steps.ts';
 import type { ImportedSnapshot } from '../restoring/importSnapshot.ts';
 import { chooseRecoveryNumber } from '../restoring/recoveredData.ts';
 import type { CheckedRecovery, RecoveryPlan } from '../tasks.ts';
@@ -43,7 +49,10 @@ import { importRequestedSnapshot, testRequestedState } from './testedState.ts';
  * Returns what would be recovered. Without another time in the request, it continues a halted recovery.
  * @throws Fault `PreflightFailed` with all reasons against it
  */
-export const handler: Handler<'planRecovery'> = async ({ execution, request: typedRequest }) => {
+export const handler: Handler<'planRecovery'> = ({ execution, request }) =>
+  planRecovery(execution, request).catch(rethrowFitted((way) => fitToRecovery(way, request, environment('CLUSTER'))));
+
+async function planRecovery(execution: string, typedRequest: CheckedRecovery): Promise<RecoveryPlan> {
   const clusterFacts = await readCluster(execution, typedRequest.giveUpRegion);
   const resolved = await resolveRecovery(typedRequest, clusterFacts);
   return avoidDamage((damaged) =>
@@ -52,7 +61,7 @@ export const handler: Handler<'planRecovery'> = async ({ execution, request: typ
       return buildPlan(typedRequest, clusterFacts, resolved, damaged, error.refusal);
     }),
   );
-};
+}
 
 /** @throws DamagedObject if a test finds another one */
 async function buildPlan(
@@ -70,6 +79,7 @@ async function buildPlan(
     ...clusterFacts,
     ...recovery,
     ...archiveFacts,
+    refusedArchive,
     isContinued: continued !== null,
     ...findAcceptedLoss(typedRequest, recovery, cluster),
     dormant: findWaitingData(dormant),
@@ -81,8 +91,7 @@ async function buildPlan(
     ...listLeaseRefusals(recovery),
     ...listRecoveryRefusals(facts),
   ];
-  if (refusals.length > 0)
-    throw new Fault('PreflightFailed', `cluster ${cluster} was not changed: ${refusals.join('; ')}`);
+  if (refusals.length > 0) throw refuseRecovery(cluster, ...refusals);
   const survivorWarnings = await judgeSurvivors(facts, clusterFacts, damaged);
 
   const { crashingPatch, patchWarnings } = await readCrashingPatch(clusterFacts, continued?.crashingPatch);
@@ -98,12 +107,10 @@ async function buildPlan(
 
   const { to, leases } = request;
   const nowMs = Date.now();
-  const { leaseCounts, auth, duration } = await planStart(outlook, snapshot, space.fields, nowMs);
-  requireConsentToReopen(auth?.reopens, recovery, cluster);
+  const { leaseCounts, auth, duration, startWays } = await planStart(outlook, snapshot, space.fields, nowMs);
+  const consentWays = requireConsentToReopen(auth?.reopens, recovery, cluster);
   const warnings = [
-    ...(typedRequest.isRelative
-      ? [`the same input means a later time when it is started again. For this state, use "to": "${to}"`]
-      : []),
+    ...warnOfRelativeTime(typedRequest),
     ...((from === null && archived?.warnings) || []),
     ...survivorWarnings,
     ...new Set(from?.flatMap((copy) => copy.warnings ?? [])),
@@ -112,7 +119,8 @@ async function buildPlan(
     ...(checkedState?.warnings ?? []),
     ...(auth?.warnings ?? []),
     ...space.warnings,
-  ];
+  ].map(toFinding);
+  const ways = [...listStepWays(facts), ...consentWays, ...warnings.flatMap((one) => one.ways ?? []), ...startWays];
   return {
     cluster,
     to,
@@ -133,16 +141,22 @@ async function buildPlan(
     ...(leaseCounts !== null && { leaseCounts }),
     ...space.fields,
     ...duration?.fields,
-    steps: [
+    ...toStepFields([
       ...describeRecoverySteps(facts),
       ...alarmSteps,
-      ...space.steps,
+      ...ofKind('space', ...space.steps),
       ...(auth?.steps ?? []),
       ...(outlook === null ? [] : describeClientEffects(outlook, nowMs)),
-      ...(duration?.steps ?? []),
-    ],
-    ...(warnings.length > 0 && { warnings }),
+      ...ofKind('clients', ...(duration?.steps ?? [])),
+    ]),
+    ...(warnings.length > 0 && { warnings: warnings.map(({ text }) => text) }),
+    ...(ways.length > 0 && { ways }),
   };
+}
+
+function warnOfRelativeTime({ isRelative, to }: CheckedRecovery): readonly Finding[] {
+  const text = 'the same input means a later time when it is started again';
+  return isRelative ? [{ text, ways: [toAmend('restore exactly this state', { to })] }] : [];
 }
 
 /** Returns what the first member does before it serves, and how long that takes. */
@@ -152,20 +166,26 @@ async function planStart(
   sizes: Pick<RecoveryPlan, 'space'>,
   nowMs: number,
 ) {
-  if (outlook === null) return { leaseCounts: null, auth: null, duration: null };
+  if (outlook === null) return { leaseCounts: null, auth: null, duration: null, startWays: [] };
   const facts = { ...(await readAuthFacts()), ...sizes, outlook, file, leaseCounts: countLeases(outlook, nowMs) };
-  return { leaseCounts: facts.leaseCounts, auth: planAuth(facts), duration: planDuration(facts) };
+  const auth = planAuth(facts);
+  const startWays = [...listLeaseWays(outlook, nowMs), ...(auth.ways ?? [])];
+  return { leaseCounts: facts.leaseCounts, auth, duration: planDuration(facts), startWays };
 }
 
-/** @throws Fault `PreflightFailed`. A halted recovery has had the confirmation */
+/**
+ * Returns the way out for a dry run that lacks the confirmation. A halted recovery has had it.
+ * @throws Fault `PreflightFailed` if a real run lacks it
+ */
 function requireConsentToReopen(
   reopens: string | undefined,
   { request, continued }: ResolvedRequest,
   cluster: string,
-): void {
-  if (reopens === undefined || request.dryRun || continued !== null || request.confirm === cluster) return;
-  const remedy = `Confirm that with "confirm": "${cluster}"`;
-  throw new Fault('PreflightFailed', `cluster ${cluster} was not changed: ${reopens}. ${remedy}`);
+): readonly WayOut[] {
+  if (reopens === undefined || continued !== null || request.confirm === cluster) return [];
+  const ways = [toAmend('recover although clients can get full access', { confirm: cluster })];
+  if (request.dryRun) return ways;
+  throw refuseRecovery(cluster, { text: reopens, ways });
 }
 
 interface ResolvedRecovery {

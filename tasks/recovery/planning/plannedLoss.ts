@@ -111,7 +111,7 @@ async function findLostQuorum(
  */
 function withUnknownLogs(loss: Loss, members: readonly string[], hasGap: boolean): Loss {
   if (!hasGap) return { ...loss, writes: 0, isCounted: false, isKnown: false, isProvisional: true };
-  const hope = `The log of ${members.join(' or ')} may still have them, but its end is not known yet`;
+  const hope = `The WAL of ${members.join(' or ')} may still have them, but its end is not known yet`;
   return { ...loss, remedy: `${hope}. ${loss.remedy}` };
 }
 

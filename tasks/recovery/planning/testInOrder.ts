@@ -1,9 +1,12 @@
 /** Tests the data that a recovery can use, in the order in which the recovery tries it. */
 import type { StoredMemberData } from '#model/record/recoveryRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
+import type { Finding } from '#model/reports/findings.ts';
+import { joinFindings } from '#model/reports/findings.ts';
 import { describeError } from '../../../agent/host/errors.ts';
 import { DamagedObject } from '../archive/damage.ts';
 import { rankCopies } from '../decide/recoveryPlan.ts';
+import { getWays, toRestoreEarlier, toRestoreFile } from '../decide/refusalWays.ts';
 import { type Contents, testStoredData } from '../restoring/restored.ts';
 
 export interface DataTest {
@@ -16,7 +19,8 @@ export interface DataTest {
 export interface TestRules {
   /** Returns whether an error counts against the data. After any other one, the data stays untested. */
   readonly isRejection: (error: Error) => boolean;
-  readonly describeRefusal: (rejections: string) => string;
+  /** The beginning of the message if all data is rejected. */
+  readonly refusal: string;
 }
 
 export function listCopyTests(copies: readonly StoredMemberData[]): readonly DataTest[] {
@@ -32,7 +36,7 @@ export function listCopyTests(copies: readonly StoredMemberData[]): readonly Dat
  */
 export async function testInOrder(tests: readonly DataTest[], rules: TestRules): Promise<Contents | string | null> {
   if (tests.length === 0) return null;
-  const rejections: string[] = [];
+  const rejections: Finding[] = [];
   for (const { source, run } of tests)
     try {
       return await run();
@@ -40,7 +44,8 @@ export async function testInOrder(tests: readonly DataTest[], rules: TestRules):
       if (error instanceof DamagedObject) throw error;
       const message = describeError(error);
       if (!rules.isRejection(error as Error)) return message;
-      rejections.push(`${source}: ${message}`);
+      rejections.push({ text: `${source}: ${message}`, ways: getWays(error) });
     }
-  throw new Fault('PreflightFailed', rules.describeRefusal(rejections.join('; ')));
+  const ways = [toRestoreEarlier(), toRestoreFile];
+  throw new Fault('PreflightFailed', joinFindings(rejections, `${rules.refusal}: `), { ways });
 }

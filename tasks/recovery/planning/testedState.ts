@@ -13,10 +13,10 @@ import { readClusterToken, verifyBackup, verifyParts } from '../archive/archive.
 import { DamagedObject } from '../archive/damage.ts';
 import { type ChosenState, findLastEntry } from '../choosing/chooseState.ts';
 import type { ClusterFacts } from '../cluster/readCluster.ts';
-import { findFitRefusal, ignoreHint } from '../decide/dataFit.ts';
+import { findFitRefusal } from '../decide/dataFit.ts';
 import type { ResolvedRequest } from '../decide/recoveryPhase.ts';
 import { describeRestorePoint, holdsData, type RecoveryFacts } from '../decide/recoveryPlan.ts';
-import { fileHint } from '../decide/snapshotRules.ts';
+import { getWays, toIgnore } from '../decide/refusalWays.ts';
 import { type ImportedSnapshot, importSnapshot } from '../restoring/importSnapshot.ts';
 import { testState } from '../restoring/restored.ts';
 import { FunctionTooSmall } from '../restoring/workspace.ts';
@@ -49,8 +49,7 @@ export async function testRequestedState(
 /** Members still serve, so every failure counts, except that the function is too small: the instances can be larger. */
 const rulesOfUndo: TestRules = {
   isRejection: (error) => !isFunctionTooSmall(error),
-  describeRefusal: (rejections) =>
-    `the replaced data cannot be restored, so nothing was changed: ${rejections}. To restore a time instead, use "to". ${fileHint}`,
+  refusal: 'the replaced data cannot be restored, so nothing was changed',
 };
 
 export const testIgnored = 'the request ignores the test';
@@ -79,9 +78,11 @@ async function testEarlierState(
 
   function refuse(error: Error): never {
     if (error instanceof DamagedObject) throw error;
-    const wayOut = `To restore it without a test, ${isTime ? '' : 'name it by its time, and '}add "ignore": ["test"]`;
-    const cause = `${describeError(error)}. ${isFunctionTooSmall(error) ? wayOut : 'Choose another state'}`;
-    throw new Fault('PreflightFailed', `${name} cannot be restored from the backup ${state.backup.key}: ${cause}`);
+    const text = `${name} cannot be restored from the backup ${state.backup.key}: ${describeError(error)}`;
+    if (!isFunctionTooSmall(error))
+      throw new Fault('PreflightFailed', `${text}. Choose another state`, { ways: getWays(error) });
+    const way = toIgnore(`restore it ${isTime ? '' : 'by its time and '}without a test`, ignore, 'test');
+    throw new Fault('PreflightFailed', text, { ways: [isTime ? way : { ...way, asks: { to: 'TIME' } }] });
   }
 
   if (ignore.includes('test')) return leaveUntested(testIgnored);
@@ -97,7 +98,7 @@ async function testEarlierState(
 
 /** Returns whether an error shows a lack of storage, of memory or of time (agent/restore/runAlone.ts). */
 function isFunctionTooSmall(error: Error): boolean {
-  const signs = /ENOSPC|was ended by SIG|did not apply the restored log within/i;
+  const signs = /was ended by SIG|did not apply the restored log within/i;
   return error instanceof FunctionTooSmall || error instanceof MachineUnfit || signs.test(error.message);
 }
 
@@ -128,10 +129,8 @@ export async function importRequestedSnapshot(
   };
   const key = dryRun || confirm !== cluster ? null : bucketKeys.backup(place);
   const limits = ignore?.includes('space') ? null : recoveryLimits();
-  function sizeRefusal(databaseBytes: number): string | null {
-    const refusal = limits && findFitRefusal({ databaseBytes, logBytes: 0 }, limits, ['quota', 'volume']);
-    return refusal && `${refusal}. ${ignoreHint}`;
-  }
+  const sizeRefusal = (databaseBytes: number) =>
+    limits && findFitRefusal({ databaseBytes, logBytes: 0 }, limits, ['quota', 'volume'], ignore);
   return importSnapshot(
     snapshot,
     { version, isSecure: settled === 'tls' && !moving, sizeRefusal, ignore, acceptCorrupt, acceptDatabaseFile },

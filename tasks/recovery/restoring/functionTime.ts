@@ -42,7 +42,7 @@ export function requireEndInTime(content: Readable, bytes: number): Readable {
 }
 
 function createTimeFailure(bytes: number, neededMs: number): Error {
-  const text = `the function would time out, because it needs about ${Math.ceil(neededMs / 60_000)} minutes to read ${sizeText(bytes)}: raise recoveryMemoryMiB, which gives it more CPU`;
+  const text = `the Lambda function would time out, because it needs about ${Math.ceil(neededMs / 60_000)} minutes to read ${sizeText(bytes)}: raise recoveryMemoryMiB, which gives it more CPU`;
   // The code shows that the data is not damaged (agent/restore/loadFailures.ts).
   return Object.assign(new FunctionTooSmall(text), { code: 'ETIMEDOUT' });
 }

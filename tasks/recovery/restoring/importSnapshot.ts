@@ -68,7 +68,8 @@ export async function importSnapshot(
     return await withWorkspace((workspace) => convertSnapshot(url, target, key, workspace));
   } catch (error) {
     if (!(error instanceof UnusableFile || error instanceof NotLoaded)) throw error;
-    throw new Fault('PreflightFailed', `${url} cannot be restored: ${describeError(error)}`);
+    const ways = error instanceof UnusableFile ? error.ways : [];
+    throw new Fault('PreflightFailed', `${url} cannot be restored: ${describeError(error)}`, { ways });
   }
 }
 
@@ -127,14 +128,14 @@ function readDatabase(file: string) {
     return { ...readDatabaseFacts(file), contents: readDatabaseContents(file) };
   } catch (error) {
     if (error instanceof UnusableFile || isShortage(error)) throw error;
-    if (error instanceof UnknownBboltVersion) throw new UnusableFile(error.message.replace(file, 'it'));
-    throw new UnusableFile(describeDamagedDatabase(describeError(error).replace(file, 'it')));
+    if (error instanceof UnknownBboltVersion) throw new UnusableFile(error.message);
+    throw new UnusableFile(describeDamagedDatabase(describeError(error)));
   }
 }
 
 function createSizeChecks({ sizeRefusal }: SnapshotTarget, storageBytes: number) {
   const largest = calculateLargestFileBytes(storageBytes);
-  const limit = `the function has storage for two copies of ${sizeText(largest)}: ${storageRemedy}, or compact and defragment the source`;
+  const limit = `the Lambda function has storage for two copies of ${sizeText(largest)}: ${storageRemedy}, or compact and defragment the source`;
   const describeExcess = (bytes: number, size: string) =>
     bytes > largest ? `unpacked, it has ${size}, and ${limit}` : null;
   return {
@@ -176,7 +177,7 @@ async function runEtcdutl(etcdutl: string, version: string, args: readonly strin
   }
 }
 
-const describeDamagedDatabase = (detail: string) => `its database is damaged (${detail}). Use another copy`;
+const describeDamagedDatabase = (detail: string) => `its database is damaged (${detail}). Use another file`;
 
 /** Asks etcd, because the database also has the revisions of deleted keys. */
 async function hasKeys(address: string, version: string): Promise<boolean> {

@@ -7,7 +7,7 @@ import { passRevisions, writeProbeKey } from '../../../agent/restore/raiseRevisi
  * etcd's errors under the alarms NOSPACE and CORRUPT, which the plan names, and under the auth of the v2 API, which a
  * restore cannot turn off.
  */
-const expectedRefusals = /database space exceeded|corrupt cluster|^\/v2\/keys\S*: 401/;
+const expectedRefusals = /database space exceeded|corrupt cluster|Insufficient credentials/;
 
 /**
  * Writes a key. That adds a revision, so the data must be discarded afterwards.

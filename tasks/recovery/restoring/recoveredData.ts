@@ -3,6 +3,7 @@
 import { chooseRevokedLeases, type LeaseChoice } from '#model/data/leases.ts';
 import { type DormantRecord, mostLostWrites, type StoredData } from '#model/record/dormant.ts';
 import type { RecoveringRecord, StoredMemberData } from '#model/record/recoveryRecord.ts';
+import { Fault } from '#model/reports/faults.ts';
 import { getSourceName } from '#model/rules/recovery.ts';
 import { getMinorFacts, needsV2Flag, servesV2Api } from '#model/versions/minors.ts';
 import { fallBackTo } from '../../../agent/host/errors.ts';
@@ -14,7 +15,7 @@ import { handler as storeRelease } from '../../steps/storeRelease.ts';
 import { mergeLog, readDescription, readStateRelease } from '../archive/archive.ts';
 import type { ChosenState } from '../choosing/chooseState.ts';
 import { readStateCompleteMs } from '../choosing/completeUntil.ts';
-import { fileHint } from '../decide/snapshotRules.ts';
+import { toRestoreEarlier, toRestoreFile } from '../decide/refusalWays.ts';
 
 /** Each recovery skips this many revisions: more than clients can see in 30 years with 1,000 writes a second. */
 const revisionsPerRecovery = 1_000_000_000_000;
@@ -68,7 +69,7 @@ export async function storeRecovered(toStore: DataToStore): Promise<StoredData> 
   if (!(await replaceDormant(before, stored))) {
     const recorded = (await readItem('dormant'))?.data;
     if (recorded?.key !== key || getSourceName(recorded) !== getSourceName(data))
-      throw new Error('the item `dormant` was changed concurrently');
+      throw new Error('the item `dormant` in the DynamoDB table was changed concurrently');
   }
   const at = new Date().toISOString();
   // The bootstrap has lost its quorum after clients could write. New instances start only in a created cluster.
@@ -148,9 +149,10 @@ export function convertCopyToStoredData({
   completeUntil,
 }: StoredMemberData): StoredData {
   if (etcdVersion === null)
-    throw new Error(
-      `the etcd release that wrote the data of ${member} is unknown. Add "to" and "confirm" to restore the archive. ${fileHint}`,
-    );
+    throw new Fault('PreflightFailed', `the etcd release that wrote the data of ${member} is unknown`, {
+      member,
+      ways: [toRestoreEarlier(), toRestoreFile],
+    });
   const storedAt = new Date().toISOString();
   return {
     key,

@@ -189,7 +189,7 @@ export function withRestoredData<Result>(
     const needed = leastSize === undefined ? 0 : leastSize.databaseBytes + leastSize.logBytes;
     if (needed > freeBytes())
       throw new FunctionTooSmall(
-        `the data takes at least ${sizeText(needed)}, and the function has ${sizeText(freeBytes())} of free storage: ${storageRemedy}`,
+        `the data takes at least ${sizeText(needed)}, and the Lambda function has ${sizeText(freeBytes())} of free storage: ${storageRemedy}`,
       );
     // The backup can have files of the log that the restore drops.
     if (leastSize !== undefined) checkMemory({ ...leastSize, logBytes: 0 }, isOptional);

@@ -30,7 +30,7 @@ export async function receiveSnapshot(
   let size = 0;
   async function* checkChunks(content: Chunks): AsyncGenerator<Buffer> {
     const { head, whole } = await peek(content);
-    if (head.length === 0) throw new UnusableFile('it is empty, with 0 bytes. Upload it again, or use another copy');
+    if (head.length === 0) throw new UnusableFile('it is empty, with 0 bytes. Upload it again, or use another file');
     const kind = detectFileKind(head);
     if (kind !== 'database') throw new UnusableFile(describeOtherKind(kind));
     throwIfRefused(checks.declared(parseDeclaredBytes(head) ?? 0));

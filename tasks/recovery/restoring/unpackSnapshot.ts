@@ -1,5 +1,6 @@
 /** Finds the snapshot in a file as the common tools save it: plain, compressed, or in a zip archive. */
 import type { Readable } from 'node:stream';
+import type { Wording } from '#model/reports/findings.ts';
 import { detectFileKind, type FileKind, toolsHint, unpackHint } from '../decide/fileKinds.ts';
 import { type Chunks, decompress, peek } from './decompress.ts';
 import { throwIfRefused, UnusableFile } from './unusableFile.ts';
@@ -9,7 +10,7 @@ import { listZipEntries, type OpenFile, readZipEntry, type ZipEntry } from './zi
 export type OpenStream = (range?: string) => Promise<Readable>;
 
 /** Returns why a database of this size is refused; null if it is not. */
-export type SizeCheck = (bytes: number) => string | null;
+export type SizeCheck = (bytes: number) => Wording | null;
 
 /**
  * Passes the unpacked content to `use`, which checks its kind and its size.

@@ -65,7 +65,7 @@ export async function withWorkspace<Result>(use: (workspace: Workspace) => Promi
   } catch (error) {
     const message = describeError(error);
     if (!/no space left on device/i.test(message)) throw error;
-    throw new FunctionTooSmall(`the storage of the function is full: ${storageRemedy} (${message.slice(-300)})`);
+    throw new FunctionTooSmall(`the storage of the Lambda function is full: ${storageRemedy} (${message.slice(-300)})`);
   }
 }
 

@@ -49,5 +49,8 @@ export const checkBackup: Handler<'checkBackup'> = async ({ backup: { requestedA
   const nowMs = Date.now();
   if (nowMs < busyUntilMs) return { isAwaited: true, requestedAt, untilMs: nowMs + beginsWithinMs };
   if (nowMs <= untilMs) return { isAwaited: true, requestedAt, untilMs };
-  throw new Fault('BackupFailed', `no member has made the backup that was requested at ${requestedAt}. It stays due`);
+  throw new Fault(
+    'BackupFailed',
+    `no member has made the backup that was requested at ${requestedAt}. The request stays pending`,
+  );
 };

@@ -3,6 +3,8 @@ import { type ArchiveRecord, type Checkpoint, parseBackupKey } from '#model/form
 import { isDormant } from '#model/record/dormant.ts';
 import type { Damage } from '#model/record/recoveryRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
+import type { Wording } from '#model/reports/findings.ts';
+import { joinFindings } from '#model/reports/findings.ts';
 import { stepTimeoutMs } from '#model/rules/deadlines.ts';
 import { createEtcdClient } from '../../../agent/clients/etcd/etcdClient.ts';
 import { describeError } from '../../../agent/host/errors.ts';
@@ -16,6 +18,7 @@ import { type ChosenState, findState } from '../choosing/chooseState.ts';
 import { readFlaw } from '../choosing/trustedState.ts';
 import { findNewestBackup, followLog } from '../decide/archivedState.ts';
 import { describeDamage } from '../decide/backupChoice.ts';
+import { getWays } from '../decide/refusalWays.ts';
 import { describeDifference } from '../decide/replay.ts';
 import { findReplayDifference, replaysQuickly } from '../restoring/compareReplay.ts';
 import { type RestoredEtcd, readRestoredRevision, withRestoredEtcd } from '../restoring/restored.ts';
@@ -41,7 +44,9 @@ export const handler: Handler<'testRestore'> = async () => {
   const { archived, comparison } = await avoidDamage((damaged) =>
     testArchive(archiveRecord, checkpoint, damaged),
   ).catch((error: Error) => {
-    throw error instanceof Fault ? new Fault('RestoreTestFailed', error.message) : error;
+    // The test has no field that chooses another state.
+    const ways = getWays(error).filter(({ kind }) => kind !== 'amend');
+    throw error instanceof Fault ? new Fault('RestoreTestFailed', error.message, { ways }) : error;
   });
   const test = { cluster, item: 'restore-test', at: new Date().toISOString() } as const;
   const state = new Date(isDormant(dormant) ? beganMs : archived.atMs).toISOString();
@@ -75,7 +80,7 @@ async function testArchive(
   const damagedBackups = [...newest.skipped, ...archived.skipped].filter(({ isDamaged }) => isDamaged);
   const distinct = [...new Map(damagedBackups.map((backup) => [backup.key, backup])).values()];
   const damage = distinct.length === 0 ? [] : [`the archive has a damaged backup: ${describeDamage(distinct)}`];
-  const createFailure = (text: string) => new Fault('RestoreTestFailed', [...damage, text].join('; '));
+  const createFailure = (wording: Wording) => new Fault('RestoreTestFailed', joinFindings([...damage, wording]));
 
   const { key, upTo } = archived.backup;
   const withWholeLog = followLog(archived.backup, await listPartsSince(archived.backup, null), null);
@@ -92,11 +97,12 @@ async function testArchive(
   } catch (error) {
     if (error instanceof DamagedObject && parseBackupKey(error.damage.key) !== null) throw error;
     const at = new Date(withWholeLog.atMs).toISOString();
-    const failure = `restoring the backup ${key} with the log until ${at} failed: ${describeError(error)}`;
-    throw createFailure(flaw?.hasBegunAgain ? `${failure}. Also, ${flaw.problem}` : failure);
+    const failure = `restoring the backup ${key} with the WAL until ${at} failed: ${describeError(error)}`;
+    const text = flaw?.hasBegunAgain ? `${failure}. Also, ${flaw.problem}` : failure;
+    throw createFailure({ text, ways: getWays(error) });
   }
   // The test fails, so that a new backup is due, and the log of the earlier one is not deleted.
-  if (damage.length > 0) throw createFailure(`the earlier backup ${key} has passed the test with a longer log`);
+  if (damage.length > 0) throw createFailure(`the earlier backup ${key} has passed the test with more of the WAL`);
   if (flaw?.hasBegunAgain)
     throw createFailure(`the backup ${key} has passed the test, and restores ${flaw.reached}, but ${flaw.problem}`);
   return { archived, comparison };

@@ -22,7 +22,11 @@ beforeEach(() => {
 test('the plan warns if the release before the patch is not available', async () => {
   expect(await readCrashingPatch(facts, undefined)).toEqual({
     crashingPatch: undefined,
-    patchWarnings: [expect.stringMatching(new RegExp(`starts with etcd ${to}.*${from} is not available`))],
+    patchWarnings: [
+      expect.objectContaining({
+        text: expect.stringMatching(new RegExp(`starts with etcd ${to}.*${from} is not available`)),
+      }),
+    ],
   });
 });
 

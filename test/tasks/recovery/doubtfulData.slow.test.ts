@@ -88,10 +88,11 @@ const doubts = [
 const cases = doubts.flatMap((doubt) => Object.entries(ways).map(([way, use]) => ({ ...doubt, way, use })));
 
 test.each(cases)('$way needs "$kind" in "ignore", and its refusal names the newest sound state', async (given) => {
-  const { kind, prepare, reason, soundAt, use } = given;
+  const { kind, prepare, reason, soundAt, way, use } = given;
   await prepare();
   fakeEtcd();
-  const refusal = new RegExp(`${reason}.*"to": "${soundAt}".*"ignore": \\["${kind}"\\]`);
+  const sets = (field: string) => (way === 'a clone' ? `restoreFrom.${field} to` : `"${field}":`);
+  const refusal = new RegExp(`${reason}.*${sets('to')} "${soundAt}".*${sets('ignore')} \\["${kind}"\\]`);
   await expect(use({})).rejects.toMatchObject({ name: 'PreflightFailed', message: expect.stringMatching(refusal) });
   await expect(use({ ignore: [kind === 'replay' ? 'doubtful' : 'replay'] })).rejects.toThrow(reason);
   expect(await item('dormant')).toBeUndefined();

@@ -117,7 +117,7 @@ test('an earlier backup that lacks writes needs the confirmation, also after the
   const { key } = await backup(40, 30);
   await record({ lock, recovering, archive: archived });
   await run('storeRecoveredData');
-  await expect(chooseAgain()).rejects.toThrow('add "confirm"');
+  await expect(chooseAgain()).rejects.toThrow('add {"confirm": "etcd"}');
   await record({ lock: { ...lock, holder: execution.replace('second', 'first') } });
   expect(await plan()).not.toHaveProperty('acceptsLoss');
   const confirmed = await plan({ confirm: 'etcd' });
@@ -143,7 +143,7 @@ test("a member's shorter log replaces a rejected backup only with the confirmati
   await storeCopies([copyOf(one, 25)]);
   await record({ lock, recovering: { ...recovering, members: [one] }, archive: archived });
   await run('storeRecoveredData');
-  await expect(chooseAgain()).rejects.toThrow('add "confirm"');
+  await expect(chooseAgain()).rejects.toThrow('add {"confirm": "etcd"}');
   await record({ recovering: { ...(await item('recovering')), acceptsLoss: true } });
   expect(await run('storeRecoveredData')).toMatchObject({ source: one, notLoaded: ['archive'], damagedObject: key });
 });

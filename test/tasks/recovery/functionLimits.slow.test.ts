@@ -9,7 +9,7 @@ import { archived, useLocalArchive } from './localArchive.ts';
 useLocalArchive({ RECOVERY_LIMITS: JSON.stringify({ quotaMiB: 512, dataVolumeGiB: 6, recoveryStorageMiB: 10_240 }) });
 const setMemory = (mebibytes: number) => stubVariable('AWS_LAMBDA_FUNCTION_MEMORY_SIZE', String(mebibytes));
 afterEach(() => void setMemory(3_008));
-const shortage = /about \d+ MiB of memory, and the function has 128 MiB: raise recoveryMemoryMiB/;
+const shortage = /about \d+ MiB of memory, and the Lambda function has 128 MiB: raise recoveryMemoryMiB/;
 
 async function run(task: string, input: object) {
   return handler({ task, input, state: task, redrives: 0, execution });

@@ -66,9 +66,11 @@ test('while a member holds data, a state that the function cannot test needs "ig
   member(one, { answersReads: true });
   const { starts } = fakeEtcd();
   const downloads = countDownloads();
-  await expect(plan(earlier)).rejects.toMatchObject(fault('PreflightFailed', 'add "ignore": ["test"]'));
+  await expect(plan(earlier)).rejects.toMatchObject(fault('PreflightFailed', 'add {"ignore": ["test"]}'));
   const byRevision = { ...earlier, to: { revision: 23 } };
-  await expect(plan(byRevision)).rejects.toMatchObject(fault('PreflightFailed', 'name it by its time'));
+  await expect(plan(byRevision)).rejects.toMatchObject(
+    fault('PreflightFailed', 'add {"ignore": ["test"], "confirm": "etcd", "to": TIME}'),
+  );
   await expect(plan({ ...byRevision, ignore: ['test'] })).rejects.toMatchObject(fault('InvalidInput', 'names no time'));
   expect(downloads()).toBe(0);
 
@@ -92,7 +94,7 @@ test('a download that cannot end in time stops early, and its backup does not co
   jest.spyOn(performance, 'now').mockImplementation(() => (nowMs += 60_000));
   onTestFinished(() => beginInvocation());
   const reading = run('readKeys', readKey, { getRemainingTimeInMillis: () => 800_000 });
-  await expect(reading).rejects.toThrow(/^the function would time out/);
+  await expect(reading).rejects.toThrow(/^the Lambda function would time out/);
 });
 
 test('etcd is not started with a log that alone exhausts the memory', async () => {

@@ -26,6 +26,7 @@ import {
   storedData,
   useLocalArchive,
 } from './localArchive.ts';
+import { amendedBy } from './refusals.ts';
 
 useLocalArchive();
 let objects: Awaited<ReturnType<typeof shortArchive>>;
@@ -67,14 +68,16 @@ test('without members, the plan restores the whole archive and estimates the los
     unknownSince: at(20),
     steps: [
       'Wait until you restore the capacity of the Auto Scaling group.',
-      expect.stringContaining('(entry 30 of the log)'),
+      expect.stringContaining('(entry 30 of the WAL)'),
       `Writes after ${at(20)} are lost: usually those of less than 5 seconds, about 50 at the recent rate of writes.`,
       expect.stringContaining(`after ${at(20)}, so it is unknown`),
       ...[`etcd ${latestPatch('3.5')}`, 'watches end', 'TTL below 3,580 s', 'password'].map((text) =>
         expect.stringContaining(text),
       ),
     ],
+    stepKinds: ['action', 'action', 'loss', 'loss', 'release', 'clients', 'loss', 'clients'],
     warnings: [notCompared],
+    ways: ['keep', 'revoke'].map((leases) => expect.objectContaining({ kind: 'amend', input: { leases } })),
   });
 });
 
@@ -106,8 +109,8 @@ test.each<[string, () => unknown]>([
   [`the writes until ${at(50)} would be lost`, () => record({ archive: { ...archived, id: 'later', at: at(50) } })],
   ['.gz in the bucket is damaged', () => put(objects.last, 'damaged')],
   ['is missing or damaged in the bucket', () => remove(objects.data)],
-  ['old is a member, but no instance', () => member(one, { member: { members: [{ name: '' }, { name: 'old' }] } })],
-  ['changed: old is a member', () => record({ archive: archived, membership: { outside } })],
+  ['old is an unmanaged member', () => member(one, { member: { members: [{ name: '' }, { name: 'old' }] } })],
+  ['changed: old is an unmanaged member', () => record({ archive: archived, membership: { outside } })],
   ['only the old cluster has members', () => record({ adoption: { phase: 'preparing' } })],
   ['etcd 3.4.99 for', () => member(one, { etcd: { pid: 7, version: '3.4.99' } })],
   [
@@ -182,7 +185,9 @@ test("a member's note of its log counts for a minute", async () => {
   const note = (age: number, voter: string) => ({ lastIndex: 33, voters: [one, voter], readAt: at(3_600 - age) });
   await record({ [`log#${one}`]: note(59, 'new'), [`log#${two}`]: note(60, 'old'), [`started#${one}`]: {} });
   const { steps } = await plan({ dryRun: true });
-  expect(steps.filter((step) => step.includes('is a member'))).toEqual([expect.stringContaining(': new is')]);
+  expect(steps.filter((step) => step.includes('is an unmanaged member'))).toEqual([
+    expect.stringContaining(': new is'),
+  ]);
   expect(steps.join()).toContain(`(${one} to entry 33)`);
 });
 
@@ -239,7 +244,7 @@ test.each<[string, () => unknown, object]>([
 ])('a halted restore needs another confirmation if %s', async (_what, prepare, more) => {
   await record({ lock: haltedLock, recovering: halted });
   await prepare();
-  await refuses('Confirm that with', more);
+  await expect(plan(more)).rejects.toMatchObject(amendedBy({ confirm }));
 });
 
 const dormant = { token: 1, data: storedData(`${folder}data.tar.gz`), resumedAt: at(15) };
@@ -324,7 +329,7 @@ test('an undo omits data that differed or was not loaded', async () => {
 
 test('an undo uses data that differed only with "doubtful" in "ignore", and keeps the warning with it', async () => {
   const copy = await replaceThree({ differing: [one, two, three] });
-  await expect(plan(undo)).rejects.toMatchObject(fault('PreflightFailed', '"ignore": ["doubtful"]'));
+  await expect(plan(undo)).rejects.toMatchObject(amendedBy({ ignore: ['doubtful'] }));
   const warnings = [expect.stringContaining('wrong values')];
   const from = [one, two, three].map((name) => ({ ...copy(name), warnings }));
   expect(await plan({ ...undo, ignore: ['doubtful'] })).toMatchObject({ from, warnings, ...undone });

@@ -5,6 +5,7 @@ import { handler as restoreClone } from '../../../tasks/recovery/clones/restoreC
 import { handler as store } from '../../../tasks/recovery/cluster/storeRecoveredData.ts';
 import { storeRecovered } from '../../../tasks/recovery/restoring/recoveredData.ts';
 import { stubVariable } from '../../environment.ts';
+import { rethrowExplained } from '../explained.ts';
 import { at, deny, fault, held, item, lock, now, one, record, two } from '../localCluster.ts';
 import {
   archived,
@@ -23,6 +24,7 @@ import {
   storedData,
   useLocalArchive,
 } from './localArchive.ts';
+import { amendedBy } from './refusals.ts';
 
 useLocalArchive();
 
@@ -176,7 +178,7 @@ test('the writes of a last member whose data etcd rejects need the confirmation'
 
 test('further entries of unknown content need the confirmation, and are named', async () => {
   await prepare({ notLoaded: [one] }, { archive: archived });
-  await expect(store(held)).rejects.toMatchObject(fault('PreflightFailed', '"confirm"'));
+  await expect(store(held)).rejects.toMatchObject(amendedBy({ confirm: 'etcd' }));
   await record({ recovering: { ...(await item('recovering')), acceptsLoss: true } });
   expect(await store(held)).toMatchObject({ source: 'archive', loss: expect.stringContaining('number is unknown') });
 });
@@ -295,7 +297,7 @@ test.each<[string, object, () => unknown]>([
   ['denied. If another account owns the bucket', other, () => deny('s3')],
   [`lacks the entry 31, so writes from ${at(20)} to ${at(21)}`, {}, () => part(41, 50, 21)],
   [`lacks the entry 36, so writes from ${at(22)}`, {}, () => backup(35, 22).then(() => part(41, 50, 30))],
-  [`set "to": "${at(20)}"`, other, () => shortArchive(into).then(() => part(41, 50, 21, into))],
+  [`set restoreFrom.to to "${at(20)}"`, other, () => shortArchive(into).then(() => part(41, 50, 21, into))],
 ])('restoreFrom is refused: %s', async (text, source, change) => {
   await shortArchive();
   await change();
@@ -307,7 +309,7 @@ test.each([{ to: at(15) }, { snapshot: 's3://files/etcd.db' }])(
   async (from) => {
     await record({ bootstrap: {}, deletion: { dormantToken: 1 }, dormant: { token: 1, data: storedData() } });
     stubVariable('RESTORE_FROM', JSON.stringify(from));
-    await expect(restoreClone(held)).rejects.toThrow('has stored other data');
+    await expect(restoreClone(held)).rejects.toThrow('already has other data');
   },
 );
 
@@ -330,7 +332,7 @@ test('only an error of S3 names the setting, and only a denied access names the 
   await expect(clone({ to: at(3_601) })).rejects.toThrow(/^\S+ is in the future/);
   deny('s3', /./, 'NoSuchBucket');
   const text = 'the bucket other in the setting restoreFrom cannot be read: denied (runbook';
-  await expect(clone(other)).rejects.toMatchObject(fault('PreflightFailed', text));
+  await expect(clone(other).catch(rethrowExplained)).rejects.toMatchObject(fault('PreflightFailed', text));
 });
 
 test('a gap in the last 15 minutes of a copy is accepted, since S3 copies in any order', async () => {

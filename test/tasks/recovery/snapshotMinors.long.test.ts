@@ -13,6 +13,7 @@ import { newFolder } from '../../folders.ts';
 import { testWhere } from '../../jest/lifecycle.ts';
 import { ownAddress } from '../../loopback.ts';
 import { bucket, put, useLocalArchive } from './localArchive.ts';
+import { amendedBy } from './refusals.ts';
 import {
   asRoot,
   filledEtcd,
@@ -78,7 +79,10 @@ describe.each(versions)('a file of etcd %s', (version) => {
     'with CORRUPT of an old member and auth is refused, and serves if that is accepted',
     async () => {
       const file = await fileOf(version, { CORRUPT: '4660' }, true);
-      await expect(restored(file, version)).rejects.toThrow(/marked the data as corrupt.*acceptCorrupt/);
+      await expect(restored(file, version)).rejects.toMatchObject({
+        ...amendedBy({ acceptCorrupt: true }),
+        message: expect.stringContaining('marked the data as corrupt'),
+      });
       const etcd = await restored(file, version, true);
       expect([etcd.named, etcd.shortfalls, await etcd.alarms(asRoot)]).toEqual([['CORRUPT'], [], []]);
       await expect(etcd.etcdctl('put', '/new', 'red')).rejects.toThrow('user name is empty');

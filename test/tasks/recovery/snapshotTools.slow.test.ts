@@ -16,7 +16,7 @@ import { newest } from '../../etcdVersions.ts';
 import { newFolder } from '../../folders.ts';
 import { ownAddress } from '../../loopback.ts';
 import { installPackage } from '../../packages.ts';
-import { recoveryHandler as handler } from '../explained.ts';
+import { recoveryHandler as handler, rethrowExplained } from '../explained.ts';
 import { execution, member, one } from '../localCluster.ts';
 import { bucket, put, useLocalArchive } from './localArchive.ts';
 import { linkRelease, runningEtcd, snapshotOf, startedWith } from './snapshotSource.ts';
@@ -31,7 +31,7 @@ afterEach(() => void stubVariable('RESTORE_FROM', ''));
 
 async function imported(content: Buffer, version = usual, more: object = {}) {
   await Promise.all([linkRelease(releases, version), put('snapshots/file', content)]);
-  return importSnapshot(url, { version, isSecure: true, ...more }, 'data/file.tar.gz');
+  return importSnapshot(url, { version, isSecure: true, ...more }, 'data/file.tar.gz').catch(rethrowExplained);
 }
 
 const refusal = (cause: RegExp) => ({ name: 'PreflightFailed', message: expect.stringMatching(cause) });
@@ -136,7 +136,7 @@ describe('a refusal names', () => {
     const database = (await savedAfter('3.0.17', 'put /color blue')).subarray(0, -32);
     for (const meta of [0, 4_096]) database.writeUInt16LE(2, Number(database.readBigUInt64LE(meta + 48)) * 4_096 + 8);
     const importing = imported(database, newest, { acceptDatabaseFile: true });
-    await expect(importing).rejects.toMatchObject(refusal(/damaged.*invalid freelist page.*another copy/));
+    await expect(importing).rejects.toMatchObject(refusal(/damaged.*invalid freelist page.*another file/));
     await expect(importing).rejects.not.toThrow(/goroutine|\.go:\d/);
   });
 
@@ -193,7 +193,10 @@ describe('a snapshot without keys', () => {
       stubVariable('RESTORE_FROM', JSON.stringify({ snapshot: url, etcdVersion: usual, ...more }));
       return run('restoreClone', { execution });
     }
-    await expect(clone({})).rejects.toMatchObject(asEmpty);
+    await expect(clone({})).rejects.toMatchObject({
+      ...refusal(/empty.*v2 API.*restoreFrom.ignore to \["empty"\]/),
+      ways: undefined,
+    });
     expect(await clone({ ignore: ['empty'] })).toMatchObject({ isRestored: true });
   });
 });

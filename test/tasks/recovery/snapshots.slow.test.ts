@@ -25,6 +25,7 @@ import { onTestFinished } from '../../jest/lifecycle.ts';
 import { ownAddress } from '../../loopback.ts';
 import { recoveryHandler as handler } from '../explained.ts';
 import { backup, bucket, put, useLocalArchive } from './localArchive.ts';
+import { amendedBy } from './refusals.ts';
 import { linkRelease } from './snapshotSource.ts';
 
 const usual = latestPatch('3.5');
@@ -112,7 +113,7 @@ describe('a snapshot file', () => {
       etcdctl('defrag');
       await etcd.kill();
       const file = readFileSync(join(etcd.dataDir, 'member/snap/db'));
-      await expect(imported(file, version)).rejects.toThrow('"acceptDatabaseFile": true');
+      await expect(imported(file, version)).rejects.toMatchObject(amendedBy({ acceptDatabaseFile: true }));
       for (const damaged of [file.subarray(0, 3 * 4_096), Buffer.from(file).fill(0xff, 2 * 4_096)])
         await expect(imported(damaged, version, true, true)).rejects.toMatchObject({ name: 'PreflightFailed' });
       const found = await imported(file, version, true, true);

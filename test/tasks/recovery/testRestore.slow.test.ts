@@ -26,7 +26,7 @@ import {
 const temporary = useLocalArchive({ RESTORE_DAYS: '2', BACKUP_DAYS: '5' });
 
 /** The test has passed all checks of the archive. */
-const restores = `with the log until ${at(20)} failed`;
+const restores = `with the WAL until ${at(20)} failed`;
 const compared = (seconds: number) => ({ ...archived, checkpoint: { index: 25, at: at(seconds) } });
 /** Stores a backup that is eight hours older than this second. The log does not continue it. */
 const early = (seconds: number) => () => backup(5, seconds - 8 * 3_600);
@@ -42,7 +42,7 @@ test.each<[string, object, string, ((objects: Awaited<ReturnType<typeof shortArc
     async () => remove((await backup(20, 11)).data),
   ],
   ['a gap in the log', archived, 'lacks the entry 21', ({ last }) => remove(last)],
-  ['a log that has begun again', { ...archived, id: 'later', last: { index: 99 } }, 'has begun again'],
+  ['a log that has begun again', { ...archived, id: 'later', last: { index: 99 } }, 'continues only after a gap'],
   ['no backup since a recovery', { ...archived, id: 'later', clusterId: 'd', last: { index: 99 } }, restores],
   ['a damaged log at the comparison', compared(15), '.gz (incorrect header check)', ({ last }) => put(last, 'data')],
   ['a comparison before the first backup', compared(0), restores],

@@ -53,7 +53,7 @@ test('a time between distant marks with writes is refused with both times, which
   await begin();
   await part(19, [[28, 40]]);
   await expect(lastEntryAt(30)).rejects.toThrow(
-    `the archive has no state of ${at(30)}: clients wrote while no agent noted the time. The nearest earlier one is from ${at(2)}, and the next one from ${at(40)}`,
+    `the archive has no state of ${at(30)}: clients wrote while no agent added timestamps to the archive. The nearest earlier one is from ${at(2)}, and the next one from ${at(40)}`,
   );
   expect(await Promise.all([2, 3, 39, 40].map(lastEntryAt))).toEqual([18, 18, 28, 28]);
   expect(await listed()).toMatchObject({ untimed: 1, seconds: [expect.arrayContaining([1, 2]), [40, 40]] });
@@ -82,7 +82,7 @@ test('a new leader begins with a mark that has the time of an earlier entry', as
   const fromRecord = [18, 2] as const;
   await part(19, [fromRecord, [28, 40]], [probe]);
   expect(await lastEntryAt(2)).toBe(12);
-  await expect(lastEntryAt(20)).rejects.toThrow('clients wrote while no agent noted the time');
+  await expect(lastEntryAt(20)).rejects.toThrow('clients wrote while no agent added timestamps');
   expect((await listed()).untimed).toBe(1);
 });
 

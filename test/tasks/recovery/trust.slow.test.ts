@@ -43,7 +43,7 @@ describe.each<[string, () => unknown]>([
   beforeEach(async () => void (await damage()));
 
   test.each([readKeys, recover, clone, testRestore])('%o refuses the newest state', (restore) =>
-    expect(restore(null)).rejects.toThrow('the archived log lacks the entry 31'),
+    expect(restore(null)).rejects.toThrow('the archived WAL lacks the entry 31'),
   );
 
   test.each([readKeys, recover, clone])('%o refuses a later time, and names one that it accepts', async (restore) => {

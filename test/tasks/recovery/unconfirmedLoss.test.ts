@@ -5,8 +5,9 @@ import type { LogEnd } from '#model/record/logEnd.ts';
 import { handler as store } from '../../../tasks/recovery/cluster/storeRecoveredData.ts';
 import { planNewestState } from '../../../tasks/recovery/planning/plannedLoss.ts';
 import { partly } from '../../partly.ts';
-import { at, deny, fault, held, item, lock, ms, one, record, two } from '../localCluster.ts';
+import { at, deny, held, item, lock, ms, one, record, two } from '../localCluster.ts';
 import { archive, archived, copyOf, recovering, shortArchive, storeCopies, useLocalArchive } from './localArchive.ts';
+import { amendedBy } from './refusals.ts';
 
 useLocalArchive();
 
@@ -35,7 +36,7 @@ test.each<[string, number, Record<string, object>]>([
   ],
 ])('no data is chosen without a confirmation if %s', async (_, lastIndex, items) => {
   await prepare(lastIndex, items);
-  await expect(store(held)).rejects.toMatchObject(fault('PreflightFailed', '"confirm"'));
+  await expect(store(held)).rejects.toMatchObject(amendedBy({ confirm: 'etcd' }));
   expect(await item('dormant')).toBeUndefined();
   await record({ recovering: { ...ofSurvivor, acceptsLoss: true } });
   expect(await store(held)).toMatchObject({ loss: expect.stringContaining('are lost') });
@@ -51,7 +52,7 @@ test.each(['acceptsLoss', 'acceptsPossibleLoss'])(
   async (consent) => {
     await prepare(40, { backup: { last: { archive, clusterId: 'c', raftIndex: 10, at: at(0) } } });
     deny('dynamodb', 'Query');
-    await expect(store(held)).rejects.toMatchObject(fault('PreflightFailed', '"confirm"'));
+    await expect(store(held)).rejects.toMatchObject(amendedBy({ confirm: 'etcd' }));
     await record({ recovering: { ...ofSurvivor, [consent]: true } });
     expect(await store(held)).toMatchObject({ loss: expect.stringContaining('may be lost'), unknownSince: at(20) });
   },

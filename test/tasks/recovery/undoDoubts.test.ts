@@ -20,11 +20,11 @@ function judge(given: Partial<Deletions>, request: UndoFacts['request'] = { put:
 
 test.each([
   [99.5, 200.5, []],
-  [98, 100.5, [`"deletedSince": "${at(98)}"`, `"deletedSince": "${at(100.5)}"`]],
-  [190, 260, [`"deletedUntil": "${at(260)}"`, `"deletedUntil": "${at(190)}"`]],
-  [40, 260, [`"deletedSince": "${at(40)}"`, `"deletedUntil": "${at(260)}"`]],
+  [98, 100.5, [{ deletedSince: at(98) }, { deletedSince: at(100.5) }]],
+  [190, 260, [{ deletedUntil: at(260) }, { deletedUntil: at(190) }]],
+  [40, 260, [{ deletedSince: at(40) }, { deletedUntil: at(260) }]],
 ])('for a deletion between the seconds %d and %d, a refusal names %j', (from, to, times) => {
-  expect(judge(deletedBetween(from, to)).refusal?.match(/"\w+": "\S+"/g) ?? []).toEqual(times);
+  expect(judge(deletedBetween(from, to)).refusal?.ways?.map(({ input }) => input) ?? []).toEqual(times);
 });
 
 test('a period without an end has the deletions of the last seconds', () => {

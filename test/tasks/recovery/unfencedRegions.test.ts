@@ -129,9 +129,11 @@ test.each([
 
 test('the refusal names an interrupted change only if that is its cause', async () => {
   recordTrail('h1 h2 s1', [...toTwoAndTwo, ended('remove id-h2')]);
-  expect(await whyOldClusterMayContinue([], second)).toMatch(/interrupted.*"remove id-h2" by h1.*could be a quorum/);
+  expect((await whyOldClusterMayContinue([], second))?.text).toMatch(
+    /interrupted.*"remove id-h2" by h1.*could be a quorum/,
+  );
   recordTrail('h1 s1 s2', [ended('remove id-h2')]);
-  expect(await whyOldClusterMayContinue([], second)).not.toContain('interrupted');
+  expect((await whyOldClusterMayContinue([], second))?.text).not.toContain('interrupted');
 });
 
 test('3 + 3 without a recorded promotion, as before etcd 3.4, is recovered if a survivor lists the new voter', async () => {

@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals';
 import type { CertifiedClient } from '#model/security/clientCertificates.ts';
 import { type AuthPlanFacts, planAuth } from '../../../../tasks/recovery/decide/authPlan.ts';
+import { toStepFields } from '../../../../tasks/recovery/decide/steps.ts';
 import { type Partly, partly } from '../../../partly.ts';
 
 const certified = (name: string, isValid = true) =>
@@ -22,7 +23,8 @@ function planOf(more: Partly<AuthPlanFacts> = {}) {
     outlook: { etcdVersions: ['3.5.36'], users },
     file: null,
   });
-  return planAuth({ ...usual, ...partly<AuthPlanFacts>(more) });
+  const plan = planAuth({ ...usual, ...partly<AuthPlanFacts>(more) });
+  return { ...plan, steps: toStepFields(plan.steps).steps };
 }
 
 test('names the users that will exist, and the clients without one', () => {
@@ -82,7 +84,7 @@ test('auth that is on by hand stays on, and the plan names who loses a role or l
   expect(steps).toEqual(
     expect.arrayContaining([
       expect.stringContaining('Turn auth on'),
-      expect.stringMatching(/no access until users --accept.*: former\.$/),
+      expect.stringMatching(/no access until you accept them.*: former\.$/),
       expect.stringMatching(/locked out: later\.$/),
     ]),
   );

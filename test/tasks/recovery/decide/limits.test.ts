@@ -4,6 +4,7 @@ import { expect, test } from '@jest/globals';
 import { archivedBackupKey, logPartKey } from '#model/formats/archive.ts';
 import type { DormantRecord } from '#model/record/dormant.ts';
 import type { StoredMemberData } from '#model/record/recoveryRecord.ts';
+import { formatFinding } from '#model/reports/findings.ts';
 import type { Description } from '../../../../agent/protocol.ts';
 import * as archive from '../../../../tasks/recovery/decide/archivedState.ts';
 import { isPartExpired, listExpiredBackups } from '../../../../tasks/recovery/decide/expiredBackups.ts';
@@ -12,6 +13,7 @@ import { findLastStart } from '../../../../tasks/recovery/decide/recoveryPhase.t
 import * as plan from '../../../../tasks/recovery/decide/recoveryPlan.ts';
 import { describeRecoverySteps } from '../../../../tasks/recovery/decide/recoverySteps.ts';
 import { searchIndexOfRevision } from '../../../../tasks/recovery/decide/revisionSearch.ts';
+import { toStepFields } from '../../../../tasks/recovery/decide/steps.ts';
 import { type Partly, partly } from '../../../partly.ts';
 import { surveyKeys } from './surveyKeys.ts';
 
@@ -69,7 +71,15 @@ test.each([
   [null, []],
   ['joining', []],
   ['preparing', [expect.stringContaining('only the old cluster has members (the adoption is in the phase preparing)')]],
-  ['leaving', ['an adoption is being rolled back: reverse that with {"action": "adopt"} as the input of AdoptCluster']],
+  [
+    'leaving',
+    [
+      {
+        text: 'an adoption is being rolled back',
+        ways: [expect.objectContaining({ machine: 'AdoptCluster', input: { action: 'adopt' } })],
+      },
+    ],
+  ],
 ] as const)('the obstacles of an adoption in the phase %s', (phase, obstacles) =>
   expect(plan.listAdoptionObstacles(phase && { phase })).toEqual(obstacles),
 );
@@ -125,14 +135,14 @@ test.each<[string, Given, string | null, string]>([
   ],
   ['the archive has only a log', { archived: null }, null, 'the archive has no data'],
 ])('a recovery is refused if %s', (_what, more, to, reason) =>
-  expect(plan.listRecoveryRefusals(facts(more, to))).toEqual([expect.stringContaining(reason)]),
+  expect(plan.listRecoveryRefusals(facts(more, to)).map(formatFinding)).toEqual([expect.stringContaining(reason)]),
 );
 
 const stop = 'Stop etcd on i-1 and store its data in the bucket.';
 const terminate = 'Terminate i-1. The Auto Scaling group launches new instances.';
 const start = (source: string) => `Start a new cluster with the data of ${source}. The other instances join it.`;
 const end = '1970-01-01T00:00:00.200Z';
-const fromArchive = start(`the archive until ${end} (entry 20 of the log)`);
+const fromArchive = start(`the archive until ${end} (entry 20 of the WAL)`);
 test.each<[string, Given, string | null, string[]]>([
   [
     'the archive alone',
@@ -149,12 +159,12 @@ test.each<[string, Given, string | null, string[]]>([
       stop,
       'Leave out about 2 newer writes. They stay in the bucket.',
       terminate,
-      start('the member whose log reaches furthest'),
+      start('the member whose WAL reaches furthest'),
       'The data of i-1 differs from that of the other members, and is only used if there is no other.',
     ],
   ],
 ])('the steps of a recovery from %s', (_what, more, to, steps) =>
-  expect(describeRecoverySteps(facts(more, to))).toEqual(steps),
+  expect(toStepFields(describeRecoverySteps(facts(more, to))).steps).toEqual(steps),
 );
 
 test.each(['onlyMissing', 'withLeases'])('%s is refused if it would have no effect', (option) => {
@@ -167,7 +177,7 @@ test.each(['onlyMissing', 'withLeases'])('%s is refused if it would have no effe
 test('a recovery does not ignore a member whose data volume cannot be read', () => {
   const instances = [{ instanceId: 'i-1', region: 'eu-west-1', state: 'running' }];
   const reports = [report('i-1', { holdsData: true, problems: [{ heading: 'data-volume-failed' }] })];
-  expect(plan.listRecoveryRefusals(facts({ instances, reports }))).toEqual([
+  expect(plan.listRecoveryRefusals(facts({ instances, reports })).map(formatFinding)).toEqual([
     expect.stringMatching(/^i-1 may hold newer data, and its data volume cannot be read.*create-snapshots/),
   ]);
 });

@@ -4,6 +4,7 @@ import { type ArchiveRecord, archivedBackupKey, logPartKey } from '#model/format
 import type { DormantRecord, StoredData } from '#model/record/dormant.ts';
 import type { LockRecord } from '#model/record/record.ts';
 import type { RecoveringRecord, StoredMemberData } from '#model/record/recoveryRecord.ts';
+import { formatFinding } from '#model/reports/findings.ts';
 import { findRecoveryUnderLock, isReplaced } from '#model/rules/recovery.ts';
 import { bucketKeys } from '../../../../agent/protocol.ts';
 import { findNewestBackup, followLog, parsePartKeys } from '../../../../tasks/recovery/decide/archivedState.ts';
@@ -24,10 +25,14 @@ import {
   type RecoveryFacts,
 } from '../../../../tasks/recovery/decide/recoveryPlan.ts';
 import { recoveryInput } from '../../../../tasks/recovery/decide/recoveryRequest.ts';
-import { describeRecoverySteps } from '../../../../tasks/recovery/decide/recoverySteps.ts';
+import { describeRecoverySteps, listStepWays } from '../../../../tasks/recovery/decide/recoverySteps.ts';
 import { searchIndexOfRevision } from '../../../../tasks/recovery/decide/revisionSearch.ts';
+import { toStepFields } from '../../../../tasks/recovery/decide/steps.ts';
 import { partly } from '../../../partly.ts';
 import { surveyKeys } from './surveyKeys.ts';
+
+const listSteps = (facts: RecoveryFacts) => toStepFields(describeRecoverySteps(facts)).steps;
+const listRefusals = (facts: RecoveryFacts) => listRecoveryRefusals(facts).map(formatFinding);
 
 const backup = (archive: string, from: number, atMs: number) =>
   archivedBackupKey('t', { archive, from, upTo: from + 2, beganMs: atMs - 10, atMs });
@@ -164,7 +169,7 @@ describe('a recovery', () => {
     foreign: [],
   };
   const loss = {
-    problem: 'the archived log lacks the entry 71',
+    problem: 'the archived WAL lacks the entry 71',
     writes: 40,
     isCounted: true,
     isKnown: true,
@@ -174,11 +179,7 @@ describe('a recovery', () => {
   const earlier = { action: 'recover', to: '2026-01-01T00:00:00.000Z', stopped: [], dryRun: false } as const;
   test.each<[string, Partial<RecoveryFacts>, string]>([
     ['a cluster that serves', { serving: { verdict: 'yes' } }, 'needs no recovery'],
-    [
-      'an unconfirmed earlier state',
-      { request: { ...earlier, confirm: 'order' } },
-      'Confirm that with "confirm": "orders"',
-    ],
+    ['an unconfirmed earlier state', { request: { ...earlier, confirm: 'order' } }, 'add {"confirm": "orders"}'],
     [
       'an instance that does not answer',
       { reports: [report('i-1', null)] },
@@ -189,7 +190,7 @@ describe('a recovery', () => {
     ['an unconfirmed undo', { from: [{} as StoredMemberData] }, 'will not have the writes after the last recovery'],
     ['another operation', { operationObstacles: ['an upgrade holds the lock'] }, 'an upgrade holds the lock'],
     ['an empty archive', { archived: null }, 'the archive has no data of this cluster'],
-    ['a missing part of the log', { loss }, 'the archived log lacks the entry 71, so the writes until 2026'],
+    ['a missing part of the log', { loss }, 'the archived WAL lacks the entry 71, so the writes until 2026'],
     [
       'a damaged part of the log',
       { loss: { ...loss, problem: 'the object log/1 in the bucket is damaged' } },
@@ -198,29 +199,29 @@ describe('a recovery', () => {
     [
       'a foreign member',
       { foreign: ['old-1'] },
-      'old-1 is a member, but no instance of this cluster, and may continue to accept writes. Stop its etcd permanently',
+      'old-1 is an unmanaged member, which this cluster cannot stop, and may continue to accept writes. Stop its etcd permanently',
     ],
     [
       'a halted recovery whose cluster serves',
       { serving: { verdict: 'yes' }, isContinued: true },
-      'To keep the newest data, and end the halted recovery, free the lock',
+      'To keep the newest data, and end the halted recovery, run the command etcd-appliance unlock',
     ],
-    ['a cluster without members', { dormant: {} }, 'the next instance starts it with the stored data'],
+    ['a cluster without members', { dormant: {} }, 'the next instance starts it from its final backup'],
   ])('is refused for %s', (_what, more, reason) =>
-    expect(listRecoveryRefusals({ ...facts, ...more }).join()).toContain(reason),
+    expect(listRefusals({ ...facts, ...more }).join()).toContain(reason),
   );
   test('is possible', () => {
-    expect(listRecoveryRefusals(facts)).toEqual([]);
-    expect(listRecoveryRefusals({ ...facts, request: { ...earlier, confirm: 'orders' } })).toEqual([]);
-    expect(listRecoveryRefusals({ ...facts, reports: [report('i-1', true)], archived: null })).toEqual([]);
+    expect(listRefusals(facts)).toEqual([]);
+    expect(listRefusals({ ...facts, request: { ...earlier, confirm: 'orders' } })).toEqual([]);
+    expect(listRefusals({ ...facts, reports: [report('i-1', true)], archived: null })).toEqual([]);
     const incomplete = { ...facts, loss };
     const possible = { ...facts, loss: { ...loss, isKnown: false } };
-    expect(listRecoveryRefusals(possible)).toEqual([expect.stringContaining('"confirm"')]);
-    expect(listRecoveryRefusals({ ...possible, acceptsPossibleLoss: true })).toEqual([]);
-    expect(listRecoveryRefusals({ ...incomplete, acceptsPossibleLoss: true })).toHaveLength(1);
-    expect(listRecoveryRefusals({ ...incomplete, acceptsLoss: true })).toEqual([]);
+    expect(listRefusals(possible)).toEqual([expect.stringContaining('"confirm"')]);
+    expect(listRefusals({ ...possible, acceptsPossibleLoss: true })).toEqual([]);
+    expect(listRefusals({ ...incomplete, acceptsPossibleLoss: true })).toHaveLength(1);
+    expect(listRefusals({ ...incomplete, acceptsLoss: true })).toEqual([]);
     const request = { ...facts.request, stopped: ['old-1'] };
-    expect(listRecoveryRefusals({ ...facts, request, foreign: ['old-1'] })).toEqual([]);
+    expect(listRefusals({ ...facts, request, foreign: ['old-1'] })).toEqual([]);
   });
   const confirmed = { ...earlier, confirm: 'orders' };
   const serving = { verdict: 'yes' } as const;
@@ -234,40 +235,46 @@ describe('a recovery', () => {
     ['from the data of the last start alone', { archived: null, hasStart: true }],
     ['as an undo without an archive', { archived: null, from: copies, request: { ...confirmed, to: null } }],
     ['as a dry run with a gap', { loss, request: { ...facts.request, dryRun: true } }],
-  ])('is possible %s', (_what, more) => expect(listRecoveryRefusals({ ...facts, ...more })).toEqual([]));
+  ])('is possible %s', (_what, more) => expect(listRefusals({ ...facts, ...more })).toEqual([]));
   test('to a revision names it', () => {
     const request = { ...confirmed, to: { revision: 7 } };
-    expect(listRecoveryRefusals({ ...facts, request, archived: null }).join()).toContain('does not contain revision 7');
-    expect(describeRecoverySteps({ ...facts, request }).join()).toContain('the data of the archive until revision 7.');
+    expect(listRefusals({ ...facts, request, archived: null }).join()).toContain('does not contain revision 7');
+    expect(listSteps({ ...facts, request }).join()).toContain('the data of the archive until revision 7.');
   });
   const member = { reports: [report('i-1', true)] };
   const stop = ['Stop etcd on i-1', 'Terminate i-1. The Auto Scaling group launches'];
   test.each<[string, Partial<RecoveryFacts>, string[]]>([
     ['chosen data', { isChosen: true, isUnwanted: true }, ['restore the capacity', 'Wait for the new cluster']],
     ['stored copies', { copies }, ['the archive until']],
-    ['no archive', { archived: null }, ['the member whose log reaches furthest. The other']],
+    ['no archive', { archived: null }, ['the member whose WAL reaches furthest. The other']],
     ['a member and no archive', { ...member, archived: null, newestAt: null }, [...stop, 'reaches furthest. The']],
     ['an earlier state', { ...member, request: confirmed }, [...stop, 'with the data of the archive until']],
     [
       'an undo',
       { ...member, from: copies, laterWrites: 2 },
-      ['Stop etcd on i-1', '2 newer writes. They stay', 'Terminate i-1', 'data of i-1, whose log reaches furthest'],
+      ['Stop etcd on i-1', '2 newer writes. They stay', 'Terminate i-1', 'data of i-1, whose WAL reaches furthest'],
     ],
   ])('has the steps for %s', (_what, more, steps) =>
-    expect(describeRecoverySteps({ ...facts, ...more })).toEqual(steps.map((step) => expect.stringContaining(step))),
+    expect(listSteps({ ...facts, ...more })).toEqual(steps.map((step) => expect.stringContaining(step))),
   );
   test('can be planned before it is possible', () => {
     const request = { ...earlier, confirm: null, dryRun: true };
     const planned = { ...facts, request, reports: [report('i-1', null)], foreign: ['old-1'] };
-    expect(listRecoveryRefusals(planned)).toEqual([]);
-    expect(describeRecoverySteps(planned).slice(0, 2)).toEqual([
+    expect(listRefusals(planned)).toEqual([]);
+    expect(listSteps(planned).slice(0, 2)).toEqual([
       expect.stringMatching(/^Not possible yet: i-1 may hold newer data, and its agent does not answer/),
-      expect.stringMatching(/^Not possible yet: old-1 is a member, but no instance of this cluster/),
+      expect.stringMatching(/^Not possible yet: old-1 is an unmanaged member, which this cluster cannot stop/),
     ]);
-    expect(listRecoveryRefusals({ ...planned, archived: null }).join()).toContain('the archive has no state');
+    expect(listStepWays({ ...planned, loss, request: { ...request, stopped: ['old-0'] } })).toMatchObject([
+      { command: expect.arrayContaining(['create-snapshots', 'InstanceId=i-1']) },
+      { command: expect.arrayContaining(['terminate-instances', 'i-1']) },
+      { kind: 'amend', input: { stopped: ['old-0', 'old-1'] } },
+      { kind: 'amend', input: { confirm: 'orders' } },
+    ]);
+    expect(listRefusals({ ...planned, archived: null }).join()).toContain('the archive has no state');
   });
   test('is not begun if the cluster has changed since the plan', () => {
-    const plan = { number: 2, to: null, from: null };
+    const plan = { cluster: 'orders', number: 2, to: null, from: null };
     const before = { number: 1 } as RecoveringRecord;
     expect(listChangesSincePlan(plan, { before, serving: facts.serving })).toEqual([]);
     expect(listChangesSincePlan(plan, { before, serving })).toEqual([
@@ -281,19 +288,17 @@ describe('a recovery', () => {
   });
   test('says how far each source reaches', () => {
     const logEnds = new Map([['i-1', { lastTerm: 2, lastIndex: 75 }]]);
-    expect(describeRecoverySteps({ ...facts, reports: [report('i-1', true)], writesPerSecond: 12.4 }).at(-1)).toBe(
+    expect(listSteps({ ...facts, reports: [report('i-1', true)], writesPerSecond: 12.4 }).at(-1)).toBe(
       'Writes after 2027 are missing if only the lost members had them: usually those of less than 5 seconds, about 62 at the recent rate of writes.',
     );
-    expect(describeRecoverySteps({ ...facts, reports: [report('i-1', true)], logEnds }).at(-2)).toBe(
-      'Start a new cluster with the data of the member whose log reaches furthest (i-1 to entry 75), or the archive until 1970-01-01T00:00:03.100Z (entry 70 of the log), if that reaches further. The other instances join it.',
+    expect(listSteps({ ...facts, reports: [report('i-1', true)], logEnds }).at(-2)).toBe(
+      'Start a new cluster with the data of the member whose WAL reaches furthest (i-1 to entry 75), or the archive until 1970-01-01T00:00:03.100Z (entry 70 of the WAL), if that reaches further. The other instances join it.',
     );
-    expect(describeRecoverySteps({ ...facts, reports: [report('i-1', true)], laterWrites: 1_234 })[1]).toBe(
+    expect(listSteps({ ...facts, reports: [report('i-1', true)], laterWrites: 1_234 })[1]).toBe(
       'Leave out about 1,234 newer writes from 1970-01-01T00:00:03.100Z to 2027. They stay in the bucket.',
     );
-    expect(describeRecoverySteps({ ...facts, loss }).at(-2)).toContain(
-      'until 2026 would be lost (40 writes). Restore it',
-    );
-    expect(describeRecoverySteps({ ...facts, writesPerSecond: 12.4 }).at(-1)).toBe(
+    expect(listSteps({ ...facts, loss }).at(-2)).toContain('until 2026 would be lost (40 writes). Restore it');
+    expect(listSteps({ ...facts, writesPerSecond: 12.4 }).at(-1)).toBe(
       'Writes after 1970-01-01T00:00:03.100Z are lost: usually those of less than 5 seconds, about 62 at the recent rate of writes.',
     );
   });

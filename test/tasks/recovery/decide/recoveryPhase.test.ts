@@ -59,7 +59,9 @@ test('a halted recovery continues with the same snapshot file, but not with anot
 
 test('a relative time is refused while a recovery is halted, because it would begin another one', () => {
   const read = (input: object) => recoveryInput.read(input, Date.parse(to));
-  expect(listRelativeTimeRefusals(read({ to: '10m ago' }), facts({}))).toEqual([expect.stringContaining(to)]);
+  expect(listRelativeTimeRefusals(read({ to: '10m ago' }), facts({}))).toMatchObject([
+    { text: expect.stringContaining(to), ways: [{ omits: ['to'] }, { asks: { to: 'TIME' } }] },
+  ]);
   expect(listRelativeTimeRefusals(read({ to: '10m ago' }), facts({ recovering: null }))).toEqual([]);
   expect(listRelativeTimeRefusals(read({ to }), facts({}))).toEqual([]);
 });

@@ -75,10 +75,10 @@ test.each(chooseSeeds([1], 3))('seed %i: each key has its last value before its 
   const ignore = ['doubtful'];
   expect(await compare(1, 39, '/', undefined, ignore)).toContain(first?.key);
   for (const part of [etcd.parts.at(-1), etcd.parts.at(-2), etcd.parts.at(-3)]) remove(part ?? '');
-  expect((await readDeleted({ prefix: '/', deletedSince: at(81), ignore })).incomplete).toContain('has no log');
+  expect((await readDeleted({ prefix: '/', deletedSince: at(81), ignore })).incomplete).toContain('has no WAL');
   remove(etcd.parts[10] ?? '');
   const inGap = await readDeleted({ prefix: '/', deletedSince: at(1), deletedUntil: at(39), ignore });
-  expect(inGap.incomplete).toContain('has no log');
+  expect(inGap.incomplete).toContain('has no WAL');
 });
 
 test('one execution finds 10,000 keys that were created and deleted in the period', async () => {

@@ -13,6 +13,7 @@ import { layoutBelow } from '../../../../agent/host/layout.ts';
 import { handler as check } from '../../../../tasks/recovery/cluster/checkRecovered.ts';
 import { beginRecovery } from '../../../../tasks/recovery/cluster/members.ts';
 import { handler as choose } from '../../../../tasks/recovery/cluster/storeRecoveredData.ts';
+import { getWays } from '../../../../tasks/recovery/decide/refusalWays.ts';
 import { handler as plan } from '../../../../tasks/recovery/planning/planRecovery.ts';
 import type { RecoveryPlan, RecoveryReport } from '../../../../tasks/recovery/tasks.ts';
 import { contextWith } from '../../../agent/commands/fakeMember.ts';
@@ -125,8 +126,12 @@ export async function recoverBeside(given: readonly Survivor[], version: string)
       return { stops, isDoubtful, ...(await execute(stops.length > 0 ? 'etcd' : null, isDoubtful)) };
     } catch (error) {
       const { message } = error as Error;
-      if (stops.length === 0 && message.includes('"confirm"')) stops.push(message);
-      else if (!isDoubtful && message.includes('"ignore": ["doubtful"]')) isDoubtful = true;
+      const amended = Object.assign(
+        {},
+        ...getWays(error).flatMap(({ input, asks }) => ('to' in { ...input, ...asks } ? [] : input)),
+      );
+      if (stops.length === 0 && 'confirm' in amended) stops.push(message);
+      else if (!isDoubtful && amended.ignore?.includes('doubtful')) isDoubtful = true;
       else throw error;
       if (plans.length > 0) await record({ lock: { ...lock, holder: execution.replace('second', 'first') } });
     }
