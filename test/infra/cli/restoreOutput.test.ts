@@ -2,6 +2,7 @@
 import { Readable } from 'node:stream';
 import { S3Client } from '@aws-sdk/client-s3';
 import { afterEach, expect, jest, test } from '@jest/globals';
+import { summarizeKeys } from '../../../tasks/recovery/decide/keysSummary.ts';
 import { mockFunctionsOf } from '../../jest/mocks.ts';
 import { partly } from '../../partly.ts';
 
@@ -72,15 +73,16 @@ test.each([
   [{ written: 1, skipped: 1, skippedKeys: ['/named'] }, 0, '--with-leases'],
   [{ written: 0, skipped: 2, skippedKeys: ['/named'] }, 1, '--with-leases'],
   [{ written: 1, skipped: 0, tooLarge: 1, tooLargeKeys: ['/named'], neededRequestBytes: 1_600_000 }, 1, '1600000'],
-  [{ written: 1, skipped: 0, tooLarge: 1, tooLargeKeys: ['/named'] }, 1, '--out'],
+  [{ written: 1, skipped: 0, tooLarge: 1, tooLargeKeys: ['/named'] }, 1, '#keys-that-are-too-large'],
 ])('after %j, restore names the skipped key, exits with %i, and points to %s', async (put, exitCode, advice) => {
-  const { code, stderr } = await run('--prefix / --put', { ...read, keys: 2, put: { created: put.written, ...put } });
+  const output = summarizeKeys(partly({ ...read, keys: 2, put: { created: put.written, ...put } }));
+  const { code, stderr } = await run('--prefix / --put', output);
   expect([code, stderr.includes('/named'), stderr.includes(advice)]).toEqual([exitCode, true, true]);
 });
 
 test('--with-leases is not advised if it was set', async () => {
   const put = { written: 0, created: 0, skipped: 1, withLeases: true };
-  const { code, stderr } = await run('--prefix / --put --with-leases', { ...read, put });
+  const { code, stderr } = await run('--prefix / --put --with-leases', summarizeKeys(partly({ ...read, put })));
   expect([code, stderr]).toEqual([1, expect.not.stringContaining('--with-leases')]);
 });
 
