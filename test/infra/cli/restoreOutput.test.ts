@@ -81,7 +81,7 @@ test.each([
 });
 
 test('--with-leases is not advised if it was set', async () => {
-  const put = { written: 0, created: 0, skipped: 1, withLeases: true };
+  const put = { written: 0, created: 0, skipped: 1, withLeases: true } as const;
   const { code, stderr } = await run('--prefix / --put --with-leases', summarizeKeys(partly({ ...read, put })));
   expect([code, stderr]).toEqual([1, expect.not.stringContaining('--with-leases')]);
 });
