@@ -7,8 +7,8 @@ import { describePause, parseMinutes, pauseMinutes } from '#model/record/pause.t
 import { describeError } from './host/errors.ts';
 import { preventExitDeadlock } from './host/exitDeadlock.ts';
 import { agentEnvironment, layoutBelow } from './host/layout.ts';
-import { sendToAgent } from './host/socket.ts';
-import { type CommandReply, type Commands, type Description, encodeCommand } from './protocol.ts';
+import { NoAnswer, sendToAgent } from './host/socket.ts';
+import { type CommandReply, type Commands, type Description, encodeCommand, noAnswerExitCode } from './protocol.ts';
 
 const usage = `Usage: etcd-agent run              the resident agent (systemd starts it)
        etcd-agent command BASE64   sends one command to the agent and prints one line of JSON
@@ -171,6 +171,6 @@ main(process.argv.slice(2)).then(
   (error: Error) => {
     process.stderr.write(`etcd-agent: ${describeError(error)}\n`);
     // What already runs would keep a half-started agent alive, and systemd would not restart it.
-    process.exit(1);
+    process.exit(error instanceof NoAnswer && process.argv[2] === 'command' ? noAnswerExitCode : 1);
   },
 );

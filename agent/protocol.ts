@@ -41,6 +41,9 @@ export interface CommandEnvelope<Name extends CommandName = CommandName> {
   readonly fencingToken?: number;
 }
 
+/** Of `etcd-agent command`, if the resident agent does not answer: EX_UNAVAILABLE of sysexits.h. */
+export const noAnswerExitCode = 69;
+
 /** The line that `etcd-agent command` prints (Run Command keeps the first 24,000 characters). */
 export type CommandReply =
   | { readonly accepted: true; readonly id: string; readonly entry: LedgerEntry }

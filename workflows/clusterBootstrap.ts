@@ -54,7 +54,7 @@ import { loadAttempts } from '#model/rules/recovery.ts';
 import { awaitFirstHealth, longestFirstHealthSeconds } from './parts/awaitFirstHealth.ts';
 import { catchFailures, caught, explainFailure, failExplained } from './parts/failures.ts';
 import { longestMeasuringSeconds, measureRoundTrips } from './parts/measureRoundTrips.ts';
-import { invalidInput, receiveRequest, refusedStates } from './parts/request.ts';
+import { invalidInput, receiveRequest } from './parts/request.ts';
 import { otherwiseMeans, yes } from './states/choices.ts';
 import { choosePollTime } from './states/polls.ts';
 import {
@@ -63,6 +63,7 @@ import {
   longestTransferStepSeconds,
   releaseNotReachable,
 } from './states/retryPolicies.ts';
+import { refusedStates } from './states/stateNames.ts';
 import { execution, type MachineScope, step } from './states/step.ts';
 
 export interface ClusterBootstrapProps {

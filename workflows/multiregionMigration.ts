@@ -49,7 +49,6 @@ import { catchFailures, caught, explainFailure, failExplained } from './parts/fa
 import { longestMeasuringSeconds, measureRoundTrips } from './parts/measureRoundTrips.ts';
 import type { LockHolderPaths } from './parts/memberWaits.ts';
 import { longestMoveSeconds, moveMembers } from './parts/moveMembers.ts';
-import { refusedAfterMeasuring } from './parts/request.ts';
 import {
   asksForDryRun,
   createLockStates,
@@ -60,7 +59,7 @@ import {
 } from './parts/underLock.ts';
 import { otherwiseMeans, yes } from './states/choices.ts';
 import { lostCallback, unreachableBriefly } from './states/retryPolicies.ts';
-import { stateNames } from './states/stateNames.ts';
+import { refusedAfterMeasuring, stateNames } from './states/stateNames.ts';
 import { awaitStep, execution, type MachineScope, step } from './states/step.ts';
 
 /** Returns the definition of the state machine. */

@@ -13,6 +13,7 @@ import { describeUnfitFlags, largestRequestBytes } from '#model/process/flags.ts
 import { Fault } from '#model/reports/faults.ts';
 import { shortenBytes } from '#model/reports/shortTexts.ts';
 import { quote } from '#model/reports/usersText.ts';
+import { toAmend } from '#model/reports/wayOut.ts';
 import { connectToRunningEtcd } from '../clients/etcd/currentClient.ts';
 import { hasLease, type KeyServer, readKey, type StoredKey } from '../clients/etcd/etcdKeys.ts';
 import {
@@ -109,7 +110,10 @@ export async function putKeys(
     if (options.dryRun)
       return { ...summarize(planned), ...missing, written: 0, dryRun: true, ...(space && { space }), ...warned };
     if (planned.result().written === 0) return { ...summarize(planned), transactions: writer.countTransactions() };
-    if (refusal !== null && !isForced) throw new Fault('PreflightFailed', `no key was written: ${refusal}`);
+    if (refusal !== null && !isForced) {
+      const ways = [toAmend('write as many keys as fit', { ignore: [...(options.ignore ?? []), 'space'] })];
+      throw new Fault('PreflightFailed', `no key was written: ${refusal}`, { ways });
+    }
     await writeAll().catch(stopped);
     return { ...summarize(progress), transactions: writer.countTransactions() };
   }

@@ -6,7 +6,7 @@ import { listClientAddresses, stripPort } from '#model/dns/addresses.ts';
 import { canonicalName } from '#model/dns/dnsNames.ts';
 import { selectOldSets } from '#model/dns/oldNames.ts';
 import { selectComparedFlags } from '#model/process/oldFlags.ts';
-import { type LegacyNames, parseEndpointAddress, withClientCertificate } from '#model/record/adoption.ts';
+import { type LegacyNames, parseEndpointAddress } from '#model/record/adoption.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { oldLockKeys } from '#model/rules/adoptionSteps.ts';
 import { compareVersions } from '#model/versions/versions.ts';
@@ -36,8 +36,8 @@ export async function surveyOldCluster(context: AdoptionContext): Promise<OldClu
   const [oldNames, ...endpoints] = await Promise.all([
     readOldNames(legacyNames, context),
     ...adopt.endpoints.map(async (url) => {
-      const [answer, problem] = await attempt(connectToOldMember(parseEndpointAddress(url), context));
-      return { url, answer, problem };
+      const [answer, problem, login] = await attempt(connectToOldMember(parseEndpointAddress(url), context));
+      return { url, answer, problem, ...login };
     }),
   ]);
   const first = endpoints.find(({ answer }) => answer !== null)?.answer;
@@ -76,13 +76,12 @@ export async function connectToOldMember(address: string, { oldAccess }: Adoptio
   const isDenied = hasUsers && (await attempt(own.probeAsRoot()))[1] !== '';
   const users = hasUsers === null ? null : classifyUsers(hasUsers, isDenied === true);
   const usesSecret = isDenied && presentedToEtcd() !== null;
-  const credentials = usesSecret ? await oldAccess.credentials({ address, version }) : undefined;
+  const credentials = usesSecret ? await oldAccess.credentials({ address, version }).catch(failLogin('')) : undefined;
   const client = credentials ? createEtcdClient({ address, version, clusterVersion, timeoutMs, credentials }) : own;
   if (credentials)
-    await client.probeAsRoot().catch((error: Error) => {
-      if (credentials.identity === undefined) throw error;
-      throw new Error(`${withClientCertificate}: ${describeError(error)}`, { cause: error });
-    });
+    await client
+      .probeAsRoot()
+      .catch(failLogin(credentials.identity ? 'with the field certificate of the secret: ' : ''));
   return {
     address,
     version,
@@ -94,6 +93,11 @@ export async function connectToOldMember(address: string, { oldAccess }: Adoptio
     list: await client.members(),
   } as const;
 }
+
+class LoginFailed extends Error {}
+
+const failLogin = (lead: string) => (error: Error) =>
+  Promise.reject(new LoginFailed(`${lead}${describeError(error)}`, { cause: error }));
 
 function classifyUsers(hasUsers: boolean, isDenied: boolean): OldClusterSurvey['users'] {
   if (!hasUsers) return 'none';
@@ -111,14 +115,17 @@ async function surveyMember(
   const [address = ''] = listClientAddresses(member);
   const host = stripPort(address);
   const tls = presentedToEtcd() === null ? null : context.transport.peerIdentity();
-  const [[answer, clientProblem], [, peerProblem], [found]] = await Promise.all([
+  const [[answer, clientProblem, login], [, peerProblem], [found]] = await Promise.all([
     attempt(readMemberState(address, context)),
     attempt(probePeerPort(peerUrls[0] ?? '', tls, timeoutMs)),
     attempt(isIPv4(host) ? Promise.resolve({ address: host }) : lookup(host, 4)),
   ]);
   const { state = null, users = null } = answer ?? {};
   const ipv4 = found?.address ?? '';
-  return { member: { id, name, peerUrls, isLearner, address, ipv4, clientProblem, peerProblem, state }, users };
+  return {
+    member: { id, name, peerUrls, isLearner, address, ipv4, clientProblem, peerProblem, state, ...login },
+    users,
+  };
 }
 
 async function readMemberState(
@@ -172,9 +179,15 @@ async function readOldNames(names: LegacyNames | undefined, { aws }: AdoptionCon
 /** A reply has at most 24,000 characters. */
 const longestProblem = 300;
 
-function attempt<T>(call: Promise<T>): Promise<readonly [result: T | null, problem: string]> {
+function attempt<T>(
+  call: Promise<T>,
+): Promise<readonly [result: T | null, problem: string, login?: { hasLoginFailed: true } | false]> {
   return call.then(
     (result) => [result, ''],
-    (error: Error) => [null, describeError(error).trim().slice(0, longestProblem)],
+    (error: Error) => [
+      null,
+      describeError(error).trim().slice(0, longestProblem),
+      error instanceof LoginFailed && { hasLoginFailed: true },
+    ],
   );
 }

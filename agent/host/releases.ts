@@ -5,7 +5,7 @@ import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { canFailurePass } from '#model/reports/failedCalls.ts';
 import { Fault } from '#model/reports/faults.ts';
-import { explainMissingReleases } from '#model/versions/missingReleases.ts';
+import { describeMissingRelease } from '#model/versions/missingReleases.ts';
 import { officialUrl } from '#model/versions/releases.ts';
 import { isSupported } from '#model/versions/versions.ts';
 import { ownArch, useOfficialArchive } from '../clients/officialReleases.ts';
@@ -91,7 +91,7 @@ export function createReleases(folder: string, bucket: string, download: Downloa
     );
     if (missing === null) return officialUrl(version, ownArch);
     if (isBucketUnread) throw new Fault('AwsUnavailable', `${stored} could not be read: ${bucketProblem}`);
-    throw new Fault('ReleaseUnavailable', `${stored}: ${bucketProblem}; ${explainMissingReleases([missing], bucket)}`);
+    throw new Fault('ReleaseUnavailable', `${stored}: ${bucketProblem}; ${describeMissingRelease(missing)}`);
   }
 
   return {

@@ -42,9 +42,12 @@ export function listenOnSocket(folder: string, answer: (line: string) => Promise
   });
 }
 
+/** Tasks of 2.0 recognize its message. */
+export class NoAnswer extends Error {}
+
 /**
  * Sends a line and returns the response. Waits for an agent that is restarting.
- * @throws Error if no agent answers within `timeoutMs`
+ * @throws NoAnswer if no agent answers within `timeoutMs`
  */
 export async function sendToAgent(folder: string, line: string, timeoutMs: number): Promise<string> {
   const deadline = performance.now() + timeoutMs;
@@ -56,7 +59,7 @@ export async function sendToAgent(folder: string, line: string, timeoutMs: numbe
     } catch (error) {
       reason = (error as Error).message;
     }
-  throw new Error(`the agent does not answer on ${folder}/${name}: ${reason}`);
+  throw new NoAnswer(`the agent does not answer on ${folder}/${name}: ${reason}`);
 }
 
 function sendOnce(line: string, timeoutMs: number): Promise<string> {

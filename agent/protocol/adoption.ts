@@ -63,7 +63,11 @@ export interface MeasuredValues {
 export interface OldClusterSurvey {
   /** Private IPv4 address of the instance. */
   readonly address: string;
-  readonly endpoints: readonly { readonly url: string; readonly clusterId: string; readonly problem: string }[];
+  readonly endpoints: readonly (Login & {
+    readonly url: string;
+    readonly clusterId: string;
+    readonly problem: string;
+  })[];
   /** As the first endpoint that answers lists them. */
   readonly members: readonly SurveyedMember[];
   /** Why this instance does not have the lowest release of the members. */
@@ -79,7 +83,12 @@ export interface OldClusterSurvey {
   readonly oldNames: { readonly records: readonly RecordSet[]; readonly problem: string };
 }
 
-export interface SurveyedMember {
+interface Login {
+  /** Set if the client port answers, and the problem is with the credentials of the secret. Agents of 2.0 omit it. */
+  readonly hasLoginFailed?: true;
+}
+
+export interface SurveyedMember extends Login {
   readonly id: string;
   /** Empty if the member has not started. */
   readonly name: string;

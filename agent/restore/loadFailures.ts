@@ -15,6 +15,9 @@ export class MachineUnfit extends Error {
   override readonly name = 'MachineUnfit';
 }
 
+/** etcd was killed, or has not loaded its data in time. Unlike after `MachineUnfit`, another attempt can succeed. */
+export class LoadUnfinished extends Error {}
+
 /** Messages of Go's runtime and of the kernel. */
 const shortage =
   /.{0,200}(no space left on device|disk quota exceeded|out of memory|cannot allocate memory|too many open files|failed to create new OS thread|address already in use|input\/output error)/i;

@@ -17,7 +17,7 @@ import { v2Folder } from '../clients/etcd/etcdClient.ts';
 import { exchange, HandshakeFailed, type TlsIdentity } from '../clients/http.ts';
 import { etcdVariables } from '../host/etcdProcess.ts';
 import { createElectionWatch, hasApplied, parseLastIndex } from './electionWatch.ts';
-import { explainExit, NotLoaded } from './loadFailures.ts';
+import { explainExit, LoadUnfinished, NotLoaded } from './loadFailures.ts';
 
 export interface StoppedMember {
   readonly name: string;
@@ -52,8 +52,8 @@ const limitsRequestsFrom = '3.2.10';
  * @param binary of this version
  * @param timeoutMs for the start and `use` together
  * @param use gets the address
- * @throws NotLoaded if etcd rejects the data, crashes with it or elects no leader; MachineUnfit as `explainExit`; Error
- * if it is killed, or does not answer within `timeoutMs`
+ * @throws NotLoaded if etcd rejects the data, crashes with it or elects no leader; MachineUnfit as `explainExit`;
+ * LoadUnfinished if it is killed, or does not answer within `timeoutMs`
  */
 export async function runAlone<Result>(
   binary: string,
@@ -89,7 +89,8 @@ export async function runAlone<Result>(
 
   async function requireRunning(): Promise<void> {
     // A signal can mean a lack of memory, so it does not show that the data is damaged.
-    if (etcd.signalCode) throw new Error(`etcd ${version} was ended by ${etcd.signalCode}: ${getLastMessage()}`);
+    if (etcd.signalCode)
+      throw new LoadUnfinished(`etcd ${version} was ended by ${etcd.signalCode}: ${getLastMessage()}`);
     if (etcd.exitCode === null) return;
     // The end of the log can arrive after the exit.
     await ended;
@@ -114,7 +115,7 @@ export async function runAlone<Result>(
       if (lastIndex !== null && (await electsNoLeader(lastIndex)))
         throw new NotLoaded(`etcd ${version} has applied the restored log, but elects no leader: ${getLastMessage()}`);
       if (performance.now() > deadlineMs)
-        throw new Error(
+        throw new LoadUnfinished(
           `etcd ${version} did not apply the restored log within ${timeoutMs / 1000} s: ${getLastMessage()} (${obstacle.text})`,
         );
       await sleep(pollMs);

@@ -47,7 +47,7 @@ const groups = [
 
 const others = `### Other metrics
 
-- \`${clientMetric}\` is 1 for each client whose certificate [ends soon](certificates.md#warnings) or has ended. It has the dimensions \`Cluster\` and \`Client\`.
+- \`${clientMetric}\` is 1 for each client whose certificate [expires soon](certificates.md#warnings) or has expired. It has the dimensions \`Cluster\` and \`Client\`.
 - \`${overdueMetric}\` counts the [overdue findings](maintenance.md#what-is-pending) of the daily check. It has the dimension \`Cluster\`.
 - \`FailStateEntered\`, in the namespace \`${metricNamespace}/CLUSTER\`, counts the failed executions by their last state. The alarms of operations use it to ignore refused requests.`;
 

@@ -11,7 +11,13 @@ import {
 import { classifyFailedCall } from '#model/reports/failedCalls.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { describeError, fallBackTo } from '../../agent/host/errors.ts';
-import { type CommandEnvelope, type CommandName, type CommandReply, encodeCommand } from '../../agent/protocol.ts';
+import {
+  type CommandEnvelope,
+  type CommandName,
+  type CommandReply,
+  encodeCommand,
+  noAnswerExitCode,
+} from '../../agent/protocol.ts';
 import { createAccountCache } from './clients.ts';
 import { environment } from './environment.ts';
 import { isDenied } from './granted.ts';
@@ -148,7 +154,9 @@ function whyAgentIsAbsent({
   StandardErrorContent = '',
 }: GetCommandInvocationCommandOutput): string | null {
   if (ResponseCode === commandNotFound) return 'is not running yet';
-  return StandardErrorContent.includes('the agent does not answer on') ? 'does not answer' : null;
+  // The command of 2.0 has no exit status for that. Its message is fixed, and agents restart during an update.
+  const isOfTwoZero = StandardErrorContent.includes('the agent does not answer on');
+  return ResponseCode === noAnswerExitCode || isOfTwoZero ? 'does not answer' : null;
 }
 
 /** Exit status of a shell that does not find the command. */

@@ -120,7 +120,7 @@ test('a cluster of kubeadm moves in while Kubernetes serves, and ends with new n
   expectSoft(plan).not.toMatch(/STUPS|and deploy/);
 
   announce('the new members join');
-  expectSoft(await runWhenReady(first, page.next('adopt --observe'))).toMatch(/inUse:\s+- node-\d.*\s+- node-\d/);
+  expectSoft(await runWhenReady(first, page.next('adopt --observe'))).toMatch(/In use\s+- node-\d.*\s+- node-\d/i);
 
   announce('the API servers move');
   await first.run(page.next('kubeadm-config'));

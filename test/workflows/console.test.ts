@@ -9,7 +9,7 @@ import { internalMachines, machineInputs } from '../../tasks/inputs.ts';
 import type { Caught } from '../../tasks/sharedTasks.ts';
 import type { TaskEvent } from '../../tasks/steps/dispatch.ts';
 import { hopName, plainHop } from '../../tasks/upgrade/decide/hop.ts';
-import { refusedStates } from '../../workflows/parts/request.ts';
+import { refusedStates } from '../../workflows/states/stateNames.ts';
 import { functionArn, openStates } from '../infra/local/aws/stepfunctions/fixture.ts';
 import { onTestFinished } from '../jest/lifecycle.ts';
 import { definitionOf, machineNames } from './definitions.ts';

@@ -7,25 +7,7 @@
 import { Choice, Condition, Fail, type IChainable, Pass } from 'aws-cdk-lib/aws-stepfunctions';
 import type { FaultName } from '#model/reports/faults.ts';
 import { yes } from '../states/choices.ts';
-import { stateNames } from '../states/stateNames.ts';
 import type { MachineScope } from '../states/step.ts';
-
-/** The states in which the machines refuse a request. Alarms ignore them, and need a name of its own for each machine. */
-export const refusedStates = {
-  ClusterBootstrap: 'Bootstrap refused',
-  RotateInstances: 'Rotation refused',
-  RollingUpgrade: stateNames.upgradeRefused,
-  MigrateToTls: 'Migration refused',
-  RotateCertificateAuthority: 'Authority rotation refused',
-  RecoverCluster: 'Recovery refused',
-  MultiregionMigration: 'Change refused',
-  AdoptCluster: 'Adoption refused',
-  Drill: 'Drill refused',
-} as const;
-/** MultiregionMigration can also refuse later. It has then undone its steps, and released the lock. */
-export const refusedAfterMeasuring = 'Change refused after measuring';
-
-export type RefusingMachine = keyof typeof refusedStates;
 
 export const invalidInput: FaultName = 'InvalidInput';
 

@@ -24,7 +24,7 @@ import {
 import type { LambdaInvoke } from 'aws-cdk-lib/aws-stepfunctions-tasks';
 import type { FaultName } from '#model/reports/faults.ts';
 import { yes } from '../states/choices.ts';
-import { stateNames } from '../states/stateNames.ts';
+import { type RefusingMachine, refusedStates, stateNames } from '../states/stateNames.ts';
 import { execution, type MachineScope, step } from '../states/step.ts';
 import { continueAfterLoss, type LossProps } from './continueAfterLoss.ts';
 import {
@@ -36,7 +36,7 @@ import {
   formatHaltCause,
 } from './failures.ts';
 import { type HaltProps, haltUntilRedrive, type LockFrame, type ResumableHalt } from './redrive.ts';
-import { type RefusingMachine, receiveRequest, refusedStates } from './request.ts';
+import { receiveRequest } from './request.ts';
 
 /** Fencing token of the lock. */
 export const token = '$.lock.token';

@@ -149,3 +149,24 @@ export const bakeStates = {
   question: 'Bake time over?',
   wait: 'Bake time',
 } as const;
+
+/** The states in which the machines refuse a request. Alarms ignore them, and need a name of its own for each machine. */
+export const refusedStates = {
+  ClusterBootstrap: 'Bootstrap refused',
+  RotateInstances: 'Rotation refused',
+  RollingUpgrade: stateNames.upgradeRefused,
+  MigrateToTls: 'Migration refused',
+  RotateCertificateAuthority: 'Authority rotation refused',
+  RecoverCluster: 'Recovery refused',
+  MultiregionMigration: 'Change refused',
+  AdoptCluster: 'Adoption refused',
+  Drill: 'Drill refused',
+} as const;
+/** MultiregionMigration can also refuse later. It has then undone its steps, and released the lock. */
+export const refusedAfterMeasuring = 'Change refused after measuring';
+
+export type RefusingMachine = keyof typeof refusedStates;
+
+/** Returns whether an execution that fails in this state has changed nothing. */
+export const isRefusedState = (state: string): boolean =>
+  [...Object.values(refusedStates), refusedAfterMeasuring].includes(state);

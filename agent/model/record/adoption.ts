@@ -141,6 +141,3 @@ export function parseEndpointAddress(endpoint: string): string {
   const { hostname, port, protocol } = new URL(endpoint);
   return port === '2379' ? hostname : `${hostname}:${port || (protocol === 'https:' ? 443 : 80)}`;
 }
-
-/** Begins the problem of a call to an old member with the secret's client certificate, and not with the agent's own. */
-export const withClientCertificate = 'with the field certificate of the secret';

@@ -81,10 +81,12 @@ export function formatWays(ways: readonly WayOut[], canRedrive = false): string 
   return sentences.join('. ');
 }
 
+const quoteWord = (word: string): string => (word.includes(' ') ? `'${word.replaceAll("'", "'\\''")}'` : word);
+
 function describeAction(way: WayOut): string {
   const { kind, machine, input, asks, omits = [] } = way;
   if (machine !== null) return `start ${machine} with ${formatInput(input, asks)}`;
-  if (kind !== 'amend') return `run the command ${getCommand(way).join(' ')}`;
+  if (kind !== 'amend') return `run the command ${getCommand(way).map(quoteWord).join(' ')}`;
   const added = Object.keys({ ...input, ...asks }).length === 0 ? [] : [`add ${formatInput(input, asks)} to`];
   const removed = omits.length === 0 ? [] : [`remove ${omits.map((field) => `"${field}"`).join(' and ')} from`];
   return `${[...added, ...removed].join(', and ')} the input of a new execution`;

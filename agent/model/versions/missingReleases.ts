@@ -1,5 +1,5 @@
-/** Words why releases cannot be installed, and what to do. Plans, tasks and agents all use this text. Pure. */
-import { type Finding, formatFinding } from '../reports/findings.ts';
+/** Words why releases cannot be installed, and what to do. Pure. */
+import type { Finding } from '../reports/findings.ts';
 import { toRun } from '../reports/wayOut.ts';
 import { type Arch, officialSha256, officialUrl } from './releases.ts';
 
@@ -49,10 +49,6 @@ export function reportMissingReleases(missing: readonly MissingRelease[], bucket
   const remark = `${risk}Then start the operation again. A local cluster takes the binary from ETCD_BINARIES instead`;
   const ways = formatUploadCommands(uploads, folder).map((script) => ({ ...toRun(goal, 'sh', '-c', script), remark }));
   return { text: sentences.join('. '), ways };
-}
-
-export function explainMissingReleases(missing: readonly MissingRelease[], bucket: string): string {
-  return formatFinding(reportMissingReleases(missing, bucket));
 }
 
 const isPinned = ({ version, arch }: MissingRelease): boolean => officialSha256(version, arch) !== null;

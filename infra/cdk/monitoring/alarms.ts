@@ -11,7 +11,7 @@ import type { Construct } from 'constructs';
 import { overdueMetric } from '#model/record/maintenanceRecord.ts';
 import type { AlarmId } from '#model/reports/codes.ts';
 import { metricNamespace } from '#model/reports/metrics.ts';
-import { type RefusingMachine, refusedAfterMeasuring, refusedStates } from '../../../workflows/parts/request.ts';
+import { type RefusingMachine, refusedAfterMeasuring, refusedStates } from '../../../workflows/states/stateNames.ts';
 import { type Machines, machinesLog } from '../operations/machines.ts';
 import type { Settings } from '../settings/settings.ts';
 import { alarmText } from './alarmText.ts';

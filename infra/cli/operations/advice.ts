@@ -1,6 +1,7 @@
 /** Prints ways out as command lines. Pure. */
 
 import { isDeepStrictEqual } from 'node:util';
+import type { LockRecord } from '#model/record/record.ts';
 import { getCommand, ownProgram, toRun, type WayOut } from '#model/reports/wayOut.ts';
 import { omitFields } from '../../../tasks/advice/decide/wayOut.ts';
 import { getMachineName } from '../../../tasks/executions/decide/executionNames.ts';
@@ -60,7 +61,8 @@ function listAmendedWords(way: WayOut, own: OperationName, { input = {}, typed =
   const isSnapshotFile = amended.snapshot === true;
   if (isSnapshotFile) amended.snapshot = typed.snapshot ?? typed.out ?? 'FILE';
   else if (kept.snapshot && !('snapshot' in changed)) amended.snapshot = typed.snapshot ?? kept.snapshot;
-  const others = [...Object.keys(options).filter((one) => options[one]?.field === undefined), 'yes', 'json']
+  // Without --yes: the operator has not seen the plan of the changed request.
+  const others = [...Object.keys(options).filter((one) => options[one]?.field === undefined), 'json']
     .filter((option) => typed[option] && option !== 'resume' && !(option === 'out' && isSnapshotFile))
     .flatMap((option) => (typed[option] === true ? `--${option}` : optionWords(option, String(typed[option]))));
   const name = commandOf(machine, amended);
@@ -72,6 +74,10 @@ export function toStop(execution: string, isNamed = false): WayOut {
   const [machine, name = ''] = [getMachineName(execution), execution.split(':').at(-1)];
   const words = [...commandOf(machine, {}).split(' '), '--stop', ...(isNamed ? ['--watch', name] : [])];
   return toRun(`stop ${machine} ${name}`, ownProgram, ...words);
+}
+
+export function toStopHolder(goal: string, { purpose = '' }: LockRecord): WayOut {
+  return toRun(goal, ownProgram, ...commandOf(purpose, {}).split(' '), '--stop');
 }
 
 /** Several commands can start one machine, and differ in the fields that they imply. */

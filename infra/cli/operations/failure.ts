@@ -1,5 +1,6 @@
 /** Describes an execution that has not succeeded. */
 import { getHeading } from '#model/reports/codes.ts';
+import { isRefusedState } from '../../../workflows/states/stateNames.ts';
 import type { Ended } from '../executions/follow.ts';
 import { labelledLines, type Outcome, paragraphs, sentence } from '../shared/form.ts';
 import { commandLine } from '../shared/options.ts';
@@ -65,5 +66,5 @@ export function failureOutcome(
 
 /** Returns whether a failed execution is known to have changed nothing: each machine has a state `... refused`. */
 export function isRefused({ outcome }: Result): boolean {
-  return / refused\b/.test(outcome);
+  return isRefusedState(outcome);
 }

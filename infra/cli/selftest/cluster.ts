@@ -1,7 +1,7 @@
 /** Operates the cluster of the selftest through AWS's APIs alone, because the operator cannot reach its VPC. */
 import { randomUUID } from 'node:crypto';
 import { type HistoryEvent, SFNClient, StartExecutionCommand } from '@aws-sdk/client-sfn';
-import type { Heading } from '#model/reports/headings.ts';
+import type { Heading } from '#model/reports/codes.ts';
 import { readGroups } from '../../../tasks/aws/group.ts';
 import type { Ended } from '../executions/follow.ts';
 import { followNested } from '../executions/nested.ts';

@@ -6,7 +6,7 @@ import { listed } from '../../../tasks/aws/pages.ts';
 import { findExplanation } from '../../../tasks/executions/decide/explainError.ts';
 import { describeMissedKeys, summarizeKeys } from '../../../tasks/recovery/decide/keysSummary.ts';
 import type { KeysResult } from '../../../tasks/recovery/tasks.ts';
-import { lossStates, stateNames } from '../../../workflows/states/stateNames.ts';
+import { isRefusedState, lossStates, stateNames } from '../../../workflows/states/stateNames.ts';
 import { findLastInput } from '../../cli/executions/follow.ts';
 import { startedExecution } from '../../cli/executions/nested.ts';
 import { parseDefinition } from './definition.ts';
@@ -143,7 +143,7 @@ function describeEnd(
   if (status === 'RUNNING' || lastState === undefined) return {};
   const end = lastState === stateNames.clusterUpgraded ? endOf(events) : null;
   if (end !== null) return { lastState, ...end };
-  const refuses = / refused\b/.test(lastState) || lastState === stateNames.lockNotTaken || error === 'InvalidInput';
+  const refuses = isRefusedState(lastState) || lastState === stateNames.lockNotTaken || error === 'InvalidInput';
   // The redrive of a stopped operation starts its step once more, which refuses its stale input at once.
   const isStale = error === 'Redriven' && countRedrives(events) === 0;
   return { lastState, ...(status === 'FAILED' && (refuses || isStale) && { isRefused: true }) };

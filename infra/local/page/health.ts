@@ -1,6 +1,6 @@
 /** The verdict of `status`, and the one failure that only the page knows. Pure. */
 
-import type { Heading } from '#model/reports/headings.ts';
+import type { Heading } from '#model/reports/codes.ts';
 import { regionOfZone } from '#model/rules/regions.ts';
 import { judgeVerdict } from '../../cli/status/verdict/verdict.ts';
 import { isOutage } from '../links/places.ts';

@@ -48,9 +48,9 @@ function canServe(instance: InstanceFacts): boolean {
 
 /** Adds the warnings of `status` about each member's instance to its reasons. */
 export function withRemarks(members: readonly MemberView[], facts: StatusFacts): MemberView[] {
-  const remarks = warnOfHosts(facts).map(({ text }) => text);
+  const remarks = Map.groupBy(warnOfHosts(facts), ({ member }) => member);
   return members.map((member) => ({
     ...member,
-    reasons: [...remarks.filter((text) => text.startsWith(member.instanceId)), ...member.reasons],
+    reasons: [...(remarks.get(member.instanceId) ?? []).map(({ text }) => text), ...member.reasons],
   }));
 }

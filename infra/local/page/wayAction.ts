@@ -22,11 +22,7 @@ export function decideWayAction(way: WayOut, cluster: Located, origin?: Origin):
   if (kind !== 'amend') return { command: addressCommand(getCommand(way), cluster) };
   if (origin === undefined) return null;
   const kept = omitFields(parseFields(origin.input ?? '{}'), parentField, ...omits);
-  // The checks that the operator has overridden stay so.
-  const lists = ['ignore', 'stopped']
-    .filter((field) => Array.isArray(kept[field]) && Array.isArray(input[field]))
-    .map((field) => [field, [...new Set([kept[field], input[field]].flat())]]);
-  const amended = { ...kept, ...input, ...Object.fromEntries(lists) };
+  const amended = { ...kept, ...input };
   return decideWayAction(
     { ...way, machine: shortName(origin.stateMachineArn) as MachineName, input: amended },
     cluster,

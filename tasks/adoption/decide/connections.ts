@@ -1,5 +1,5 @@
 /** Explains why the new instances cannot connect to old members. Pure. */
-import { parseEndpointAddress, withClientCertificate } from '#model/record/adoption.ts';
+import { parseEndpointAddress } from '#model/record/adoption.ts';
 import type { OldClusterSurvey } from '../../../agent/protocol.ts';
 import { nameOldMember } from './oldMembers.ts';
 
@@ -10,22 +10,26 @@ interface Failure {
   readonly place: string;
   readonly isPeerPort: boolean;
   readonly problem: string;
+  readonly hasLoginFailed?: true | undefined;
 }
 
 interface Cause {
   readonly pattern: RegExp;
+  readonly isOfLogin?: true;
   explain(places: string, onlyPeers: boolean, survey: OldClusterSurvey): string;
 }
 
 /** An alert is the old member's answer to the certificate (RFC 8446, 6.2). */
 const rejection = /alert (unknown ca|bad certificate|certificate (required|unknown|expired))/;
+const ofOpenSsl = /certificate|tls|ssl/i;
 const addNewCa =
   'add the new ca.crt to the trusted CAs of all clients, and of both ports of each old member. Restart those members one by one';
 
 /** Errors of OpenSSL that have a known cause. */
 const causes: readonly Cause[] = [
   {
-    pattern: new RegExp(`^${withClientCertificate}.*${rejection.source}`),
+    pattern: rejection,
+    isOfLogin: true,
     explain: (places) =>
       `the old members do not accept the field certificate of the secret (${places}): put in a valid client certificate of their CA, with its intermediate CAs (${page})`,
   },
@@ -56,7 +60,9 @@ function adviseOnTrust(crossSigning: OldClusterSurvey['crossSigning'], onlyPeers
 /** Returns a reason for each failed connection. Those with the same known cause share one. */
 export function describeFailedConnections(survey: OldClusterSurvey): readonly string[] {
   const failures = listFailures(survey);
-  const byCause = Map.groupBy(failures, ({ problem }) => causes.find(({ pattern }) => pattern.test(problem)));
+  const byCause = Map.groupBy(failures, ({ problem, hasLoginFailed }) =>
+    causes.find(({ pattern, isOfLogin }) => pattern.test(problem) && (hasLoginFailed || !isOfLogin)),
+  );
   return [...byCause].flatMap(([cause, all]) => {
     if (cause === undefined) return all.map(describeFailure);
     const onlyPeers = all.every(({ isPeerPort }) => isPeerPort);
@@ -67,13 +73,14 @@ export function describeFailedConnections(survey: OldClusterSurvey): readonly st
 function listFailures({ endpoints, members }: OldClusterSurvey): readonly Failure[] {
   const failed = endpoints.filter(({ problem }) => problem !== '').map(({ url }) => parseEndpointAddress(url));
   return [
-    ...endpoints.map(({ url, problem }) => ({ place: `the endpoint ${url}`, isPeerPort: false, problem })),
+    ...endpoints.map(({ url, ...failure }) => ({ ...failure, place: `the endpoint ${url}`, isPeerPort: false })),
     ...members
       .filter(({ address }) => !failed.includes(address))
       .map((one) => ({
         place: `the client port of ${nameOldMember(one)}`,
         isPeerPort: false,
         problem: one.clientProblem,
+        hasLoginFailed: one.hasLoginFailed,
       })),
     ...members.map((one) => ({
       place: `the peer port of ${nameOldMember(one)}`,
@@ -83,9 +90,10 @@ function listFailures({ endpoints, members }: OldClusterSurvey): readonly Failur
   ].filter(({ problem }) => problem !== '');
 }
 
-function describeFailure({ place, problem }: Failure): string {
-  const advice = /certificate|tls|ssl|secret|the user|users/i.test(problem)
-    ? `see ${page}`
-    : 'check that etcd runs there, that its security group allows the new instances, and the setting vpcId';
+function describeFailure({ place, problem, hasLoginFailed }: Failure): string {
+  const advice =
+    hasLoginFailed || ofOpenSsl.test(problem)
+      ? `see ${page}`
+      : 'check that etcd runs there, that its security group allows the new instances, and the setting vpcId';
   return `${place} does not answer (${problem}): ${advice}`;
 }

@@ -6,7 +6,7 @@ import { clusterTransport } from '#model/security/transport.ts';
 import { compareVersions } from '#model/versions/versions.ts';
 import { describeError } from '../../../agent/host/errors.ts';
 import { bucketKeys } from '../../../agent/protocol.ts';
-import { MachineUnfit } from '../../../agent/restore/loadFailures.ts';
+import { LoadUnfinished, MachineUnfit } from '../../../agent/restore/loadFailures.ts';
 import { recoveryLimits } from '../../aws/environment.ts';
 import { readItem } from '../../aws/record.ts';
 import { readClusterToken, verifyBackup, verifyParts } from '../archive/archive.ts';
@@ -98,8 +98,9 @@ async function testEarlierState(
 
 /** Returns whether an error shows a lack of storage, of memory or of time (agent/restore/runAlone.ts). */
 function isFunctionTooSmall(error: Error): boolean {
-  const signs = /was ended by SIG|did not apply the restored log within/i;
-  return error instanceof FunctionTooSmall || error instanceof MachineUnfit || signs.test(error.message);
+  // `withRestoredData` can put its estimate of the memory before the cause.
+  const isUnfinished = error instanceof LoadUnfinished || error.cause instanceof LoadUnfinished;
+  return isUnfinished || error instanceof FunctionTooSmall || error instanceof MachineUnfit;
 }
 
 /**

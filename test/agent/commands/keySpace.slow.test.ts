@@ -11,7 +11,8 @@ import { callEtcd } from '../../../agent/clients/etcd/etcdCall.ts';
 import { createEtcdClient } from '../../../agent/clients/etcd/etcdClient.ts';
 import { keysOf, putKey, type StoredKey } from '../../../agent/clients/etcd/etcdKeys.ts';
 import { putKeys } from '../../../agent/commands/putKeys.ts';
-import { describePut } from '../../../infra/cli/restore/text.ts';
+import { restorePlan } from '../../../infra/cli/restore/view.ts';
+import { planText } from '../../../infra/cli/shared/form.ts';
 import { isAll } from '../../inAll.ts';
 import { testWhere } from '../../jest/lifecycle.ts';
 import { waitFor } from '../../jest/time.ts';
@@ -96,7 +97,9 @@ describe.each(isAll ? ['3.3.27', latestPatch('3.5'), latestPatch('3.7')] : [late
       const dry = await restore(keys, { dryRun: true });
       expect(dry.space.neededBytes).toBeGreaterThan(0.59 * quotaBytes);
       expect(dry.space.freeBytes).toBeLessThan(0.4 * quotaBytes);
-      expect(describePut(dry)).toMatch(/need [\d.]+ MiB.* has [\d.]+ MiB free.*Raise quotaMiB/s);
+      expect(
+        planText(restorePlan({ object: '', keys: 1, at: '', put: dry }, { cluster: '', input: {}, typed: String }, 0)),
+      ).toMatch(/need [\d.]+ MiB.* has [\d.]+ MiB free.*Raise quotaMiB/s);
       const refusal = await restore(keys);
       expect([refusal.name, await count()]).toEqual(['PreflightFailed', 0]);
       await raiseQuota(Math.ceil(Number(/Raise quotaMiB by ([\d.]+) MiB/.exec(refusal.message)?.[1])));

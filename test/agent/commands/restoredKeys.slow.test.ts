@@ -7,7 +7,8 @@ import { requireSuccess } from '../../../agent/clients/etcd/etcdAnswers.ts';
 import * as calls from '../../../agent/clients/etcd/etcdCall.ts';
 import { createKey, keysOf, readKey, type StoredKey } from '../../../agent/clients/etcd/etcdKeys.ts';
 import { putKeys } from '../../../agent/commands/putKeys.ts';
-import { describePut } from '../../../infra/cli/restore/text.ts';
+import { restorePlan } from '../../../infra/cli/restore/view.ts';
+import { planText } from '../../../infra/cli/shared/form.ts';
 import { isAll } from '../../inAll.ts';
 import { waitFor } from '../../jest/time.ts';
 import { ownAddress } from '../../loopback.ts';
@@ -112,11 +113,18 @@ describe.each(versions)('etcd %s', (version) => {
   });
 
   test('the command prints the counts and the keys that differ', async () => {
-    expect(describePut(await put({ dryRun: true }))).toMatch(
-      /^Dry run.*\n.*1 created, 1 overwritten, 1 unchanged.*\n.*need.*free.*\n.*"newer"\n.*"registration"\n.*"expired"\n.*"lock"\n--with-leases would.*$/,
+    const text = planText(
+      restorePlan(
+        { object: '', keys: 1, at: '', put: await put({ dryRun: true }) },
+        { cluster: '', input: {}, typed: String },
+        0,
+      ),
     );
-    expect(describePut({ written: 2, skipped: 1 })).toBe(
-      '2 keys written to the cluster, 1 skipped because they had a lease',
+    expect(text).toMatch(
+      /differs.*\n +newer\n+.*had a lease\n +registration\n +expired\n +lock\n+ +Space .*need.*free/,
+    );
+    expect(text).toMatch(
+      /1 key would be created\.\n.*1 key would be overwritten\.\n.*1 key would be left alone, with the right/,
     );
   });
 });

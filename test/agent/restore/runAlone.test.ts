@@ -4,7 +4,7 @@ import childProcess from 'node:child_process';
 import { EventEmitter } from 'node:events';
 import { PassThrough } from 'node:stream';
 import { expect, jest, test } from '@jest/globals';
-import { NotLoaded } from '../../../agent/restore/loadFailures.ts';
+import { LoadUnfinished, NotLoaded } from '../../../agent/restore/loadFailures.ts';
 import { runAlone } from '../../../agent/restore/runAlone.ts';
 import { replace } from '../../fakes/builtins.ts';
 import { type Answer, answerRequests } from '../../fakes/http.ts';
@@ -99,7 +99,9 @@ test.each([
 test('a signal ends the wait, and does not mean that the data is damaged', async () => {
   const { run, etcd } = setUp();
   Object.assign(etcd, { signalCode: 'SIGKILL' });
-  await expect(run()).rejects.toStrictEqual(new Error('etcd 3.5.36 was ended by SIGKILL: it has logged nothing'));
+  await expect(run()).rejects.toStrictEqual(
+    new LoadUnfinished('etcd 3.5.36 was ended by SIGKILL: it has logged nothing'),
+  );
 });
 
 test('a timeout does not mean that the data is damaged', async () => {

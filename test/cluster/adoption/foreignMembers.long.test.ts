@@ -115,7 +115,7 @@ test('with capacity 0 the cluster continues with the foreign voters, RecoverClus
   // They may have to elect a leader first.
   await eventually('a write', () => write(`${hostOf('old-1')}:32379`, etcd, 'since', 'capacity 0').then(() => true));
   const { status, cause } = await recover(cluster, {});
-  expect([status, cause]).toEqual(['FAILED', expect.stringContaining('old-1 is a member, but no instance')]);
+  expect([status, cause]).toEqual(['FAILED', expect.stringContaining('old-1 is an unmanaged member')]);
   await setCapacity(3);
   const [{ address }] = (await settled(cluster, 3, 180_000, ['old-1', 'old-2'])) as [Member];
   expect(await read(address, etcd, 'since')).toBe('capacity 0');

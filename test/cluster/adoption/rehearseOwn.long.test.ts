@@ -57,7 +57,7 @@ test('a team rehearses an adoption to its end, and each refusal names its cause'
   writeFileSync(join(old.folder, 'cross.crt'), forClients + forPeers);
   await expectRefusal('the key /large has 1800006 bytes');
   const { text } = await run('adopt', '--ignore', 'limits', '--observe', '2');
-  expect(text).toMatch(/Waiting for the confirmation[\s\S]*"quotaMiB": 4096[\s\S]*"maxRequestBytes": 4000000/);
+  expect(text).toMatch(/"quotaMiB": 4096[\s\S]*"maxRequestBytes": 4000000[\s\S]*Waiting for the confirmation/);
   expect(await run('adopt', '--confirm', 'etcd', '--observe', '2', '--yes')).toMatchObject({ code: 0 });
   await old.stop();
   await interrupt(started);

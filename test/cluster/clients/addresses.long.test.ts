@@ -78,7 +78,12 @@ test('a deployment adds the names under load, with no restart for them, and leav
   expect(new Set(refusals)).toEqual(new Set([null]));
   await clients.wereServed();
   expect([await startedSince(cluster, starts), recordsAt(domain)]).toEqual([[1, 1, 1], [ofOperator]]);
-  expect(await problemsNow(cluster)).toContainEqual({ heading: 'name-taken', text: expect.stringContaining(domain) });
+  expect(await problemsNow(cluster)).toContainEqual({
+    code: 'name-taken',
+    heading: 'name-taken',
+    ways: [],
+    text: expect.stringContaining(domain),
+  });
 
   changeAsOperator('DELETE');
   await namesFollow();

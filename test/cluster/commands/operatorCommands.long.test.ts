@@ -60,7 +60,7 @@ test('etcdctl names the command for its certificate, and then reaches the cluste
 
 test('backup makes one, which backups and list show', async () => {
   const before = Date.now();
-  expect(await stdoutOf('backup')).toMatch(/^Restore tested/);
+  expect(await stdoutOf('backup')).toMatch(/^Backed up: /m);
   expect((await jsonOf('backups')).periods).not.toEqual([]);
   const { clusters } = await jsonOf('list');
   expect(clusters).toMatchObject([
@@ -106,7 +106,7 @@ test('a rotation needs consent; after it is stopped, it can be unlocked or resum
   const executionArn = `${cluster.outputs.RotateInstancesArn?.replace(':stateMachine:', ':execution:')}:${name}`;
   await cluster.states.send(new StopExecutionCommand({ executionArn }));
   const stopped = await rotation.ended;
-  expect([stopped.code, stopped.stderr]).toEqual([1, expect.stringMatching(/--resume[\s\S]* unlock /)]);
+  expect([stopped.code, stopped.stdout]).toEqual([1, expect.stringMatching(/--resume[\s\S]* unlock /)]);
   expect(await jsonOf('unlock', '--dry-run')).toMatchObject({ released: false, lock: { holder: executionArn } });
 
   const resumed = start('rotate', '--resume', '--yes', '--json');
@@ -139,6 +139,6 @@ test('unlock releases the lock of a stopped migration, and the next operation ru
   await eventually('the release', async () => (await run('unlock', '--yes', '--reason', 'ticket 7')).code === 0);
   expect(await lockOf(cluster)).toEqual({ cluster: 'etcd', item: 'lock', token });
   expect(await auditTrail(cluster)).toContainEqual(expect.objectContaining({ why: 'ticket 7' }));
-  expect(await stdoutOf('migrate', 'tls', '--to', 'both')).toMatch(/^Cluster migrated/);
-  expect(await stdoutOf('bootstrap')).toMatch(/^Cluster created/);
+  expect(await stdoutOf('migrate', 'tls', '--to', 'both')).toMatch(/^Migrated: /m);
+  expect(await stdoutOf('bootstrap')).toMatch(/^Ready: /m);
 });

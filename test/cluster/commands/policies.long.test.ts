@@ -64,7 +64,7 @@ const denied = { message: expect.stringContaining('is not authorized') };
 
 test('the operating policy allows a certificate, a backup, a restore and a drill', async () => {
   await stdoutOf(operator, 'client-certificate --name operator');
-  expect(await stdoutOf(operator, 'backup')).toMatch(/^Restore tested/);
+  expect(await stdoutOf(operator, 'backup')).toMatch(/^Backed up: /m);
   expect(JSON.parse(await stdoutOf(operator, 'restore --prefix /'))).toHaveProperty('kvs');
   await eventually(
     'the plan of a drill',
@@ -143,7 +143,7 @@ test('only the operating policy stops an operation, and releases its lock', asyn
   await migration.ended;
   await eventually('the dry run', async () => (await start(reader, 'unlock --dry-run').ended).code === 0);
   expect(await start(reader, 'unlock --yes').ended).toMatchObject({ code: 1, stderr: denied.message });
-  expect(await stdoutOf(operator, 'unlock --yes')).toContain('released');
+  expect(await stdoutOf(operator, 'unlock --yes')).toContain('Released: ');
   expect(refusedTo('operator')).toEqual([]);
 });
 

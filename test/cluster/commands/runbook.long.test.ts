@@ -29,7 +29,7 @@ const commandsOf = async (heading: string) => codeLinesIn(await paste(`npx etcd-
 /** Returns the commands in the alarm NoLeader. */
 function alarmCommands(): readonly string[] {
   const stack = new Stack(undefined, 'Cluster', { env: { region: cluster.localAws.context.region } });
-  return alarmText(stack, parseSettings({}), 'no member has a leader', 'no-leader').match(/^(export|npx) .*/gm) ?? [];
+  return alarmText(stack, parseSettings({}), 'NoLeader', 'no member has a leader').match(/^(export|npx) .*/gm) ?? [];
 }
 
 testWithDiscovery('an operator recovers from a permanent loss of the quorum', async () => {

@@ -64,10 +64,18 @@ test('the command exits with 1 for an unhealthy member and names it, also as JSO
     const { ok, problems } = JSON.parse(seen.stdout) as { ok: boolean; problems: { text: string; heading: string }[] };
     expect(ok).toBe(false);
     expect(problems).toContainEqual({
+      code: 'member-not-healthy',
       heading: 'member-not-healthy',
+      ways: [],
+      member: stopped?.instanceId,
       text: expect.stringContaining(stopped?.instanceId ?? '?'),
     });
-    expect(problems).toContainEqual({ heading: 'quorum-at-risk', text: expect.stringContaining('2 of 3') });
+    expect(problems).toContainEqual({
+      code: 'quorum-at-risk',
+      heading: 'quorum-at-risk',
+      ways: [],
+      text: expect.stringContaining('2 of 3'),
+    });
   } finally {
     hung.end();
   }
@@ -94,7 +102,7 @@ test('the command names services that do not answer and shows the rest', async (
   const { code, stdout } = await status();
   for (const one of silent) one.remove();
   expect(code).toBe(1);
-  expect(stdout).toMatch(/^the cluster record could not be read from DynamoDB: AccessDenied/m);
+  expect(stdout).toMatch(/^the DynamoDB table could not be read: AccessDenied/m);
   expect(stdout).toMatch(/^the executions could not be read from Step Functions: AccessDenied/m);
   expect(stdout).toMatch(/^the Auto Scaling group in eu-west-1 cannot be read: /m);
   expect(stdout).toMatch(/^Lock +not known$/m);

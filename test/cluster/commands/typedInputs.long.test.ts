@@ -27,7 +27,7 @@ test('the plan of a recovery names the time that a relative one stands for', asy
   await sleep(1_000);
   const plan = JSON.parse((await succeeds(recover(cluster, { to: '1s ago', dryRun: 'true' }))).output ?? '');
   expect(plan.to).toMatch(/^\d{4}-.*Z$/);
-  expect(plan.warnings).toContainEqual(expect.stringContaining(`"to": "${plan.to}"`));
+  expect(plan.ways).toContainEqual(expect.objectContaining({ kind: 'amend', input: { to: plan.to } }));
 });
 
 test('a huge input is refused with its size', async () => {

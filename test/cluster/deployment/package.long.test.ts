@@ -99,8 +99,8 @@ test.each(installations)('$from works with aws-cdk-lib $cdk and cdk-nag $nag', a
   expect((await ssm.send(new GetParameterCommand({ Name }))).Parameter?.Value).toBe(outputs.ClientEndpoints);
   await command('upgrade', '--to', latestPatch('3.6'));
   expect(await command('status')).toContain(latestPatch('3.6'));
-  expect(await command('top')).toContain('Reads are not in the log');
-  expect(await command('history', '/missing')).toContain('Nothing found');
+  expect(await command('top')).toContain('Reads are not in the WAL');
+  expect(await command('history', '/missing')).toContain('Found no change');
   await interrupt(started);
   expect(existsSync(join(cwd, '.local/cluster/aws.pid'))).toBe(false);
 });

@@ -38,7 +38,7 @@ test('a preset is refused while the cluster runs, and keeps the data of one that
   await write(old.address, etcd, 'kept/one', 'value');
   const before = network();
   await expect(deploy({ preset: 'development' })).rejects.toThrow(
-    /architecture .* natGateways .*switch the cluster off/,
+    /architecture .* natGateways .*scale the cluster to zero/,
   );
   await expect(deploy({ cidr: '10.7.0.0/16' })).rejects.toThrow(/cidr from 10.42.0.0.*clone/);
   expect(network()).toEqual(before);

@@ -42,7 +42,7 @@ testIf(previous !== '')('a deployment over the previous release keeps the cluste
   const plan = await startCli(cluster, 'upgrade', '--to', 'v3.5.36', '--dry-run').ended;
   expectLabelled(plan.code, plan.text).toBe(0);
   const backup = await startCli(cluster, 'backup').ended;
-  expectLabelled(backup.code === 0, backup.text).toBe(/^ {2}backup:/m.test(backup.stdout));
+  expectLabelled(backup.code === 0, backup.text).toBe(/^Backed up: /m.test(backup.stdout));
 
   await deployCluster(cluster.localAws, await prepareTestCluster(options));
   // The agents change one at a time, so old and new ones work side by side meanwhile.

@@ -76,9 +76,9 @@ test('with mixed releases: while the upgrade runs, after its stop, and after its
   expect(halted.problems).toContainEqual(expect.objectContaining({ heading: 'upgrade-halted' }));
   expect([listInstances(halted), listReleases(halted)]).toEqual([listInstances(before), listReleases(before)]);
 
-  expect((await cluster.run('upgrade', '--to', to, '--dry-run').ended).stdout).toMatch(/Warning: .* has halted/);
+  expect((await cluster.run('upgrade', '--to', to, '--dry-run').ended).stdout).toMatch(/Warning +.* has halted/s);
   expect((await cluster.run('rotate', '--reason', 'test', '--dry-run').ended).text).toMatch(
-    /has held the operation lock.* run status/,
+    /has held the operation lock.*etcd-appliance status/s,
   );
 
   expect((await cluster.run('upgrade', '--abandon', '--yes').ended).code).toBe(0);
@@ -116,7 +116,7 @@ test('with a far region away, and with the home away', async () => {
   await cluster.links('--take-away', 'eu-north-1');
   const withoutFar = await cluster.onTerminal();
   expect([withoutFar.code, countVoters(withoutFar.text)]).toEqual([1, 3]);
-  expect(await cluster.restart()).toMatch(/no longer away[\s\S]*clients are served, 3 of 3/);
+  expect(await cluster.restart()).toMatch(/simulated outage of \S+ has ended[\s\S]*clients are served, 3 of 3/);
 
   await cluster.links('--take-away', 'eu-west-1');
   const askFar = () => cluster.onTerminal(['--region', 'eu-north-1']);
@@ -124,5 +124,5 @@ test('with a far region away, and with the home away', async () => {
   const withoutHome = await cluster.onTerminal([], { NO_COLOR: '1' });
   expect([withoutHome.code, countVoters(withoutHome.text)]).toEqual([1, 3]);
   expect(withoutHome.text).toMatch(/^Serving: /m);
-  expect(await cluster.restart()).toMatch(/no longer away[\s\S]*clients are served, 3 of 3/);
+  expect(await cluster.restart()).toMatch(/simulated outage of \S+ has ended[\s\S]*clients are served, 3 of 3/);
 });

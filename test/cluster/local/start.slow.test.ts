@@ -118,7 +118,7 @@ describe('npm start', () => {
   // It takes a minute, and adopt.slow.test.ts starts the same old cluster.
   testInAll('with --legacy, starts an old cluster and deploys the stack beside it', async () => {
     const started = npmStart('--data', dataFolder(), '--legacy', '3');
-    await started.printed(/start AdoptCluster on the page/);
+    await started.printed(/To adopt it, use the page/);
     const [, first = ''] = await started.printed(/The old stack \S+ runs at (http:[^,]+),/);
     await write(addressOf(first), '2.3.8', 'old', 'value');
     expect(await read(addressOf(first), '2.3.8', 'old')).toBe('value');

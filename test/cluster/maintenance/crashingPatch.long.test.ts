@@ -1,6 +1,7 @@
 /** With real etcd: a patch crashes on a majority of the members, in a cluster without `upgradeAlarms`. */
 
 import { expect, test } from '@jest/globals';
+import { formatFinding } from '#model/reports/findings.ts';
 import { latestPatch } from '#model/versions/minors.ts';
 import { problemsOf } from '../../../infra/cli/status/problems/findProblems.ts';
 import { read, write } from '../../../infra/local/rehearse/kv.ts';
@@ -46,7 +47,7 @@ test('the first advice revives all members after the end of the upgrade', async 
     const facts = await readStatusHere(cluster);
     return facts.group.instances.every(({ agent }) => agent?.phase === 'crashLooping') && facts;
   });
-  const [first] = problemsOf(status).flatMap(({ text }) => listAdvisedStarts(text));
+  const [first] = problemsOf(status).map(formatFinding).flatMap(listAdvisedStarts);
   await succeeds(upgrade(cluster, first?.input));
   await expectOldPatchWithData(cluster);
 });

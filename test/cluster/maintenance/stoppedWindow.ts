@@ -35,7 +35,7 @@ async function awaitLastTask(cluster: TestCluster): Promise<void> {
 export async function expectIdleWindow(cluster: TestCluster): Promise<void> {
   const before = await lockOf(cluster);
   const { output } = await succeeds(maintain(cluster, { scheduled: true }));
-  expect(JSON.parse(output ?? '').waitsFor[0]).toContain("until an operator runs 'maintain'");
+  expect(JSON.parse(output ?? '').ways[0]).toMatchObject({ machine: 'Maintenance', input: {} });
   expect(await lockOf(cluster)).toEqual(before);
 }
 

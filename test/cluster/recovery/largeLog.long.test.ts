@@ -66,7 +66,12 @@ test('status warns first and explains the crashes then, and the members hold all
     (await cluster.members()).every(({ status }) => status?.phase === 'crashLooping'),
   );
   const [problem] = await problemsNow(cluster);
-  expect(problem).toEqual({ heading: 'log-too-large', text: expect.stringContaining('terminate no instance') });
+  expect(problem).toEqual({
+    code: 'log-too-large',
+    heading: 'log-too-large',
+    ways: [],
+    text: expect.stringContaining('terminate no instance'),
+  });
   for (const { instanceId } of await cluster.members()) expect(setAsideBy(cluster, instanceId)).toEqual([]);
 
   await deployCluster(

@@ -121,7 +121,7 @@ test('keys are read from the archive as they were at any time and revision, and 
   const args = ['--key', key, '--revision', String(first.revision), '--put'];
   await write(address, etcd, key, 'newer');
   const compared = await startCli(cluster, 'restore', ...args, '--dry-run', '--only-missing').ended;
-  expect(compared.stderr).toContain('0 created, 0 overwritten, 0 unchanged, 1 kept');
+  expect(compared.stderr).toMatch(/Changes +1 key would be left alone, with another value\.\n +Lost +Nothing/);
   expect(await read(address, etcd, key)).toBe('newer');
   const { code, stdout, stderr } = await startCli(cluster, 'restore', ...args, '--values').ended;
   expectLabelled(code, stderr).toBe(0);
@@ -174,7 +174,7 @@ function newBackup(): Promise<unknown> {
 }
 
 testInAll.each([
-  ['a flipped byte in the log since the last comparison', 'log', /with the log until|cannot use log/],
+  ['a flipped byte in the log since the last comparison', 'log', /with the WAL until|cannot use log/],
   ['a flipped byte in the backup', 'base', /has a damaged backup|is missing or damaged/],
 ] as const)('a restore test finds %s', async (_what, where, text) => {
   await compared();

@@ -52,7 +52,7 @@ test('after a total loss, a damaged archive is refused; confirmed, it has the wr
   await Promise.all(lost.map((instanceId) => cutPower(cluster.localAws, instanceId)));
   for (const instanceId of lost) await gone(cluster, instanceId, 300_000);
   const repair = await partDeleted(cluster);
-  expect((await recover(cluster, {})).cause).toContain('the archived log lacks the entry');
+  expect((await recover(cluster, {})).cause).toContain('the archived WAL lacks the entry');
   await repair();
   damaged(cluster, 'base', flipByte);
   damaged(cluster, 'log', flipByte);

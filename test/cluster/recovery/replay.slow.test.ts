@@ -38,7 +38,7 @@ async function refusedTransfer(): Promise<void> {
   await eventually('the archive', async () => Number((await itemOf(cluster, 'archive'))?.last.index) >= raftIndex - 1);
 }
 
-const differs = expect.stringMatching(/the replayed log has the revision \d+ at .*, but the members had \d+/);
+const differs = expect.stringMatching(/the replayed WAL has the revision \d+ at .*, but the members had \d+/);
 const refused = { error: 'PreflightFailed', cause: differs };
 const bank = { prefix: '/bank/' };
 const sound = new Map(Object.entries({ '/bank/a': '100', '/bank/b': '100' }));
@@ -73,7 +73,7 @@ test('after the loss of the only member, the operator decides', async () => {
   await archived(cluster);
   await eventually('a pause', async () => (await itemOf(cluster, 'archive'))?.quietRevision);
   await terminateThroughEc2(cluster, await cluster.members());
-  await eventually('the refusal', async () => /the replayed log/.test((await recover(cluster, {})).cause ?? ''));
+  await eventually('the refusal', async () => /the replayed WAL/.test((await recover(cluster, {})).cause ?? ''));
   const { output = '' } = await succeeds(recover(cluster, { ignore: ['replay'], dryRun: true }));
   expect(JSON.parse(output).warnings).toContainEqual(differs);
 });

@@ -98,7 +98,7 @@ async function awaitAllHeld(): Promise<void> {
     60_000,
   );
   expect(writers).toBe(0);
-  expect(problems[0]?.text).toContain('recover --snapshot');
+  expect(problems[0]?.ways).toMatchObject([{ machine: 'RecoverCluster', asks: { snapshot: 'FILE' } }]);
   expect(JSON.stringify(problems)).not.toMatch(/replace (its|the) instance/);
   // Longer than the agents take to learn of each other's data.
   await sleep(12_000);

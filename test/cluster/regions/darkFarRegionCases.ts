@@ -2,8 +2,10 @@
  * A cluster in three regions gives up a dark one, and follows only printed advice. A client writes throughout. Each
  * test continues the one before.
  */
+
 import { AutoScalingClient, SetDesiredCapacityCommand } from '@aws-sdk/client-auto-scaling';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { formatFinding } from '#model/reports/findings.ts';
 import { latestPatch } from '#model/versions/minors.ts';
 import { problemsOf } from '../../../infra/cli/status/problems/findProblems.ts';
 import { deployCluster, prepareCluster, setRoundTrip } from '../../../infra/local/start/deploy.ts';
@@ -41,7 +43,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster?.close());
 
-const readProblems = async () => problemsOf(await readStatusHere(cluster)).map(({ text }) => text);
+const readProblems = async () => problemsOf(await readStatusHere(cluster)).map(formatFinding);
 const awaitNoProblem = () =>
   within(60_000, 'a status without problems', async () => expect(await readProblems()).toEqual([]) ?? true);
 
@@ -147,7 +149,8 @@ test('1 + 3 + 3 gives up a region while the other far one has the surplus member
   const advice = await eventually('advice', async () =>
     (await readProblems()).find((text) => /prepare to give up/.test(text)),
   );
-  const [, region = '', capacity] = /lower the desired capacity .* in (\S+) to (\d)/.exec(advice) ?? [];
+  const [, region = '', capacity] =
+    /update-auto-scaling-group --region (\S+) .* --desired-capacity (\d)/.exec(advice) ?? [];
   expect(region).toBe(second);
   await setCapacity(region, Number(capacity));
   await within(180_000, 'three members', async () => (await membersByRegion(cluster))[1]?.length === 3);

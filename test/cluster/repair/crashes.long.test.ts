@@ -39,7 +39,12 @@ test('one crash on each member is a warning that outlasts an agent, names memory
   process.kill(agentPid, 'SIGTERM');
   await within(60_000, 'another agent', async () => ![agentPid, null].includes(machine?.agentPid() ?? null));
   expect(await readCrashWarnings()).toEqual([
-    { text: expect.stringContaining(`1 on ${first.instanceId}`), page: 'docs/runbook.md#member-crash-looping' },
+    {
+      text: expect.stringContaining(`1 on ${first.instanceId}`),
+      code: 'member-crash-looping',
+      page: 'docs/runbook.md#member-crash-looping',
+      ways: [],
+    },
   ]);
 
   for (let key = 0; key < 200; key++) await write(leader.address, etcd, `key${key}`, 'x'.repeat(100_000));
@@ -53,7 +58,12 @@ test('one crash on each member is a warning that outlasts an agent, names memory
   await sleep(1_000);
   await kill(second);
   expect(await readCrashWarnings()).toEqual([
-    { text: expect.stringMatching(/2 times.*lack of memory/), page: 'docs/runbook.md#memory-low' },
+    {
+      text: expect.stringMatching(/2 times.*lack of memory/),
+      code: 'memory-low',
+      page: 'docs/runbook.md#memory-low',
+      ways: [],
+    },
   ]);
   expect(listAlarms(cluster)).not.toContain('MemberCrashLooping');
 

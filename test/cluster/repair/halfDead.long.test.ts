@@ -61,7 +61,7 @@ test('an agent reports a certificate that it cannot renew, and the member is unh
     problemOf(status, 'certificates-not-renewed'),
   );
   expect(problemOf(warned, 'certificates-not-renewed')).toMatch(
-    new RegExp(`^the certificates of ${instanceId} end at .*DisabledException: the key is disabled`),
+    new RegExp(`^the certificates of ${instanceId} expire at .*DisabledException: the key is disabled`),
   );
 
   install(ended);
@@ -87,10 +87,11 @@ test('an agent reports a certificate that it cannot renew, and the member is unh
     const members = await settled(cluster, 3);
     const [leader] = leaderFirst(members);
     slow = await slowDown(leader.status?.etcd.pid ?? 0, 700);
-    const handedOver = (status: Description) => problemOf(status, 'slow-disk').includes('the leadership was moved to');
+    const handedOver = (status: Description) =>
+      problemOf(status, 'slow-disk').includes('the leadership was transferred to');
     const text = problemOf(await until('the agent reports the new leader', leader, handedOver), 'slow-disk');
     expect(text).toContain(`the disk of ${leader.instanceId} is slow`);
-    const successor = members.find(({ instanceId }) => text.includes(`moved to ${instanceId}`)) as Member;
+    const successor = members.find(({ instanceId }) => text.includes(`transferred to ${instanceId}`)) as Member;
     await until('the reported member leads', successor, ({ member }) => member?.isLeader);
 
     await slow.end();

@@ -36,15 +36,15 @@ async function expectAllWrites(traffic: Traffic): Promise<void> {
   for (const { address } of await stayingMembers(cluster)) expect(await lostAt(address, etcd, result)).toEqual([]);
 }
 
-/** Waits until the page and the first line of the status match, and runs the commands of that line. */
+/** Waits until the page and the first line of the status match, and runs the commands below that line. */
 async function followAdvice(expected: RegExp): Promise<void> {
   const source = sourceOfLocalAws(cluster.localAws);
   await within(30_000, `${expected} on the page`, async () =>
     expected.test((await membersView(source)).upkeep.problems[0]?.text ?? ''),
   );
-  const [line = ''] = (await startCli(cluster, 'status').ended).stdout.split('\n');
+  const [line = '', below = ''] = (await startCli(cluster, 'status').ended).stdout.split(/\n((?: .*\n)*)/);
   expect(line).toMatch(expected);
-  for (const command of listAwsCommands(line)) await host.run(`aws ${command}`);
+  for (const command of listAwsCommands(below)) await host.run(`aws ${command}`);
 }
 
 test('a member returns from standby and from a detach with the advised commands', async () => {

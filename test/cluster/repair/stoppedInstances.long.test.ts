@@ -1,5 +1,7 @@
 /** All instances are stopped for longer than their lifecycle hook, with real etcd. */
+
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
+import { formatFinding } from '#model/reports/findings.ts';
 import { problemsOf } from '../../../infra/cli/status/problems/findProblems.ts';
 import { read, write } from '../../../infra/local/rehearse/kv.ts';
 import { newest } from '../../etcdVersions.ts';
@@ -44,7 +46,7 @@ test.each([
   expect((await restoredKeys(cluster, { prefix })).size).toBe(isLate ? 0 : keys.length);
 
   const [first] = problemsOf(await readStatusHere(cluster));
-  for (const command of listAwsCommands(first?.text ?? '')) await runAws(cluster, command);
+  for (const command of listAwsCommands(formatFinding(first ?? ''))) await runAws(cluster, command);
   for (const { instanceId, address } of await settled(cluster, 3, 300_000)) {
     expect(ids).not.toContain(instanceId);
     for (const key of keys) expect(await read(address, newest, key)).toBe('written');

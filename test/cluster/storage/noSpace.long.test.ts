@@ -40,7 +40,9 @@ test('the agents report a full database as one problem, and disarm the alarm of 
   });
   expect(found).toEqual([
     {
+      code: 'no-space',
       heading: 'no-space',
+      ways: [],
       text: expect.stringMatching(
         /^writes are refused: NOSPACE \(.*i-[0-9a-f]+ \d+ of 25165824.*\); there is no history older than minimumHistoryMinutes to free: delete keys and compact, or raise quotaMiB$/,
       ),

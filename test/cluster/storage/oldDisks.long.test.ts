@@ -87,7 +87,7 @@ test('a member that lost acknowledged writes does not vote for a leader without 
     const found = await statusOf(forgetful.address);
     return reported(found) === undefined ? null : found;
   });
-  expect(reported(status)?.text).toMatch(/its log ends with entry \d+ in term \d+.*Do not terminate any other member/);
+  expect(reported(status)?.text).toMatch(/its WAL ends with entry \d+ in term \d+.*Do not terminate any other member/);
   expect([status.phase, status.etcd.pid, setAside(forgetful)]).toEqual(['starting', null, []]);
 
   signalAgent(leader, 'SIGCONT');

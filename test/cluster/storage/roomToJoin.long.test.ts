@@ -57,6 +57,7 @@ tried('a learner leaves while its data volume is full, and joins again afterward
         `^the data volume of ${learner.instanceId} is nearly full: etcd needs \\d+ MiB free there`,
       ),
       heading: 'data-volume-full',
+      member: learner.instanceId,
     },
   ]);
 

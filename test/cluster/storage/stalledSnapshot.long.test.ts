@@ -79,7 +79,10 @@ test('the status names a follower that grows, and its restart prevents the alarm
   const named = new RegExp(`${follower.instanceId} .*stalled snapshot`);
   expect((await findingsNow(cluster)).warnings).toContainEqual({
     text: expect.stringMatching(named),
+    code: 'member-too-large',
     page: 'docs/runbook.md#member-too-large',
+    member: follower.instanceId,
+    ways: [],
   });
   expect(await audited(cluster, /disarmed/)).toBe(0);
 });

@@ -110,7 +110,7 @@ test('"trustOnly" waits for clients of the old authority unless forced, and cann
   const { trusted, issuer } = await move('trustOnly');
   expect(trusted).toEqual([issuer]);
   expect(await generations()).toEqual([2]);
-  await expect(move('sign', 1)).rejects.toThrow('the authority of generation 1 is not trusted yet');
+  await expect(move('sign', 1)).rejects.toThrow('the CA of generation 1 is not trusted yet');
   await expect(deploy(1)).rejects.toThrow('Allowed now: 2 or 3.');
   await deploy(3);
   expect(await read()).toMatchObject({ authorities: [{ generation: 2 }], deployed: [2, 3] });

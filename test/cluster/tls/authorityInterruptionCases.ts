@@ -142,7 +142,9 @@ describe('RotateCertificateAuthority under load', () => {
 
   test('that is abandoned in its last step is a warning of status, until a new execution completes it', async () => {
     const readWarnings = async () =>
-      warningsOf(await readStatusHere(cluster)).flatMap(({ text }) => (text.includes('authority') ? text : []));
+      warningsOf(await readStatusHere(cluster)).flatMap(({ code, text }) =>
+        code === 'ca-rotation-unfinished' ? text : [],
+      );
     const wanted = await nextGeneration(etcd);
     const renewed = renewedClient();
     await stopAt(cluster, await startAuthorityRotation(cluster, now), 'Remove the other authority from every member');

@@ -54,10 +54,10 @@ test('status, the metric of the alarm and a plan name expired clients until they
     );
   }
   const named = async () =>
-    (await problemsNow(cluster)).flatMap(({ text }) => /of the client (\w+) ended/.exec(text)?.[1] ?? []);
+    (await problemsNow(cluster)).flatMap(({ text }) => /of the client (\w+) expired/.exec(text)?.[1] ?? []);
   const plan = async () => (await startCli(cluster, 'upgrade', '--to', latestPatch('3.6'), '--dry-run').ended).text;
   expect(await named()).toEqual(['gone', 'kube']);
-  expect(await plan()).toMatch(/Warning: .* expired: kube .*, gone /);
+  expect(await plan()).toMatch(/Warning +[\s\S]* expired: kube .*, gone /);
   const logs = new CloudWatchLogsClient(sdkOptions(cluster.localAws));
   await within(150_000, 'the metric of kube', async () => {
     const pages = paginateFilterLogEvents({ client: logs }, { logGroupName: metricsLogName('etcd') });

@@ -1,6 +1,7 @@
 /** With real etcd: a new minor crashes on a majority of the members, and the rollback brings the quorum back. */
 
 import { expect, test } from '@jest/globals';
+import { formatFinding } from '#model/reports/findings.ts';
 import { latestPatch } from '#model/versions/minors.ts';
 import { problemsOf } from '../../../infra/cli/status/problems/findProblems.ts';
 import { read, write } from '../../../infra/local/rehearse/kv.ts';
@@ -22,7 +23,9 @@ test('the advice of the status revives two of three members, which keep their da
   await write(upgraded[0]?.address ?? '', to, 'last', 'write');
   await Promise.all(upgraded.map((member) => breakRelease(cluster, member)));
 
-  const [first] = problemsOf(await readStatusHere(cluster)).flatMap(({ text }) => listAdvisedStarts(text));
+  const [first] = problemsOf(await readStatusHere(cluster))
+    .map(formatFinding)
+    .flatMap(listAdvisedStarts);
   await succeeds(upgrade(cluster, first?.input ?? {}));
 
   expect(await readVersions(cluster)).toEqual([old, old, old]);

@@ -27,7 +27,7 @@ const upgrade = (...args: string[]) => startCli(cluster, 'upgrade', ...args).end
 test('the command prints the plan of a dry run and changes nothing', async () => {
   const { code, stdout } = await upgrade('--to', target, '--dry-run');
   expect([code, stdout]).toEqual([0, expect.stringContaining('Dry run: nothing was changed')]);
-  expect(stdout).toContain(`Plan: cluster etcd from 3.4.15 to ${target} in 1 hop`);
+  expect(stdout).toContain(`Plan: upgrade cluster etcd from etcd 3.4.15 to ${target}\n  1. etcd 3.4.15 to ${target}`);
   const after = await status();
   expect([after.code, after.stdout]).toEqual([
     0,
@@ -45,11 +45,11 @@ test('the upgrade continues after Ctrl-C, and --watch follows it again', async (
   const [, name = ''] = new RegExp(String.raw`--watch (to-${targetInName}-\S+)`).exec(stdout) ?? [];
   const back = await upgrade('--watch', name);
   expect([back.code, back.stderr]).toEqual([0, `Cluster etcd: local, in ${cluster.folder}\n`]);
-  expect(back.stdout).toMatch(/0:\d\d {2}Plan: cluster etcd/);
+  expect(back.stdout).toMatch(/^Plan: upgrade cluster etcd/m);
   expect(back.stdout).toContain(`Hop 1 of 1: 3.4.15 to ${target}`);
   expect(back.stdout.match(new RegExp(String.raw`i-\w+: runs ${target}, \d+ ms without etcd`, 'g'))).toHaveLength(3);
   expect(back.stdout.match(/i-\w+, the leader: upgrade, 3 of 3/g)).toHaveLength(1);
-  expect(back.stdout).toContain(`Upgraded: cluster etcd, 3.4.15 to ${target}, in `);
+  expect(back.stdout).toContain(`Upgraded: cluster etcd from etcd 3.4.15 to ${target}, in `);
   expect(back.stdout.match(new RegExp(String.raw`i-\w+ {2}3\.4\.15 {2}-> {2}${target}`, 'g'))).toHaveLength(3);
   await expectUpgraded(cluster, target, 3);
   expect(await archiveIn(cluster)).toBe(archive);
@@ -78,7 +78,7 @@ test('the command explains an upgrade that etcd does not support', async () => {
   expect([code, stdout]).toEqual([1, expect.stringContaining('Refused: nothing was changed')]);
   expect(stdout).toMatch(/Error +UpgradeNotPossible/);
   expect(stdout).toMatch(/Cause +.*does not support a downgrade/);
-  expect(stdout).toContain('docs/runbook.md#upgrade-not-possible');
+  expect(stdout).toContain('runbook upgrade-not-possible');
 });
 
 test('the command fails without an upgrade to resume or an execution to watch', async () => {
@@ -98,9 +98,9 @@ testInAll('the command and `etcd-appliance status` report a stopped upgrade unti
   const executionArn = arnOf(name, cluster.outputs.RollingUpgradeArn ?? '');
   await cluster.states.send(new StopExecutionCommand({ executionArn, cause: 'a test stops it' }));
   const { code, stdout } = await ended;
-  expect([code, stdout]).toEqual([1, expect.stringMatching(/Halted with the lock held, after \d+ s/)]);
-  expect(stdout).toMatch(/Error +ABORTED\n +Cause +a test stops it\n/);
-  expect(stdout).toContain('docs/runbook.md#upgrade-halted');
+  expect([code, stdout]).toEqual([1, expect.stringMatching(/^Halted: .* holds the lock/m)]);
+  expect(stdout).toMatch(/Error +ABORTED\n +Cause +A test stops it\.\n/);
+  expect(stdout).toContain('runbook upgrade-halted');
   const resume = `npx etcd-appliance upgrade --data ${cluster.folder} --resume`;
   expect(stdout).toContain(resume);
   const halted = await status();

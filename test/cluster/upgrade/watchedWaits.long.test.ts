@@ -24,7 +24,7 @@ testWithBrowser('a paused member hangs as the step of the next one begins', asyn
   const [, third] = await command.printed(/(i-\w+).*: upgrade, 3 of 3/);
 
   const paused = await startCli(cluster, 'pause', '--instance', second, '--reason', 'debugging').ended;
-  expect(paused.text).toMatch(/RollingUpgrade is running, and continues.*\n.*stop-execution/);
+  expect(paused.text).toMatch(/RollingUpgrade is running, and continues.*\n.*\n.* upgrade --data \S+ --stop/);
   const { status } = (await cluster.members()).find(({ instanceId }) => instanceId === second) ?? {};
   const hung = hangEtcd(status?.etcd.pid as number);
   held.release();

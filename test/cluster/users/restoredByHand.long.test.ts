@@ -38,7 +38,9 @@ afterAll(() => cluster?.close());
 
 test('a deleted administrator has no access after a recovery, until the operator accepts it', async () => {
   const { output = '' } = await succeeds(recover(cluster, { to: withFormer, dryRun: true }));
-  expect((JSON.parse(output) as RecoveryPlan).steps).toContainEqual(expect.stringMatching(/users --accept.*: former/));
+  expect((JSON.parse(output) as RecoveryPlan).steps).toContainEqual(
+    expect.stringMatching(/until you accept them.*: former/),
+  );
   const writes = keepWritingAs(cluster, former, '/a');
   await recovered(cluster, { to: withFormer, confirm: 'etcd' });
   await settled(cluster, 1, 300_000);

@@ -118,7 +118,9 @@ test('auth waits for a certificate without a user, and is then enabled without a
   );
   expect(await problemsNow(cluster)).toContainEqual({
     text: expect.stringContaining('have no user: billing.'),
+    code: 'auth-waits',
     heading: 'auth-waits',
+    ways: [expect.objectContaining({ command: expect.stringContaining('--dismiss') })],
   });
   expect((await auth().status()).enabled).toBe(false);
 

@@ -46,7 +46,7 @@ test.each<[OperationName, string, WayOut, string]>([
     amend({ ignore: ['replay', 'doubtful'] }),
     '--snapshot f --ignore replay,doubtful',
   ],
-  ['recover', '--snapshot etcd.db --yes', amend({ acceptCorrupt: true }), '--snapshot etcd.db --accept-corrupt --yes'],
+  ['recover', '--snapshot etcd.db --yes', amend({ acceptCorrupt: true }), '--snapshot etcd.db --accept-corrupt'],
   ['recover', '--dry-run', amend({ confirm: 'orders' }), '--dry-run --confirm orders'],
   ['recover', '--revision 7', amend({ to: time }), `--to ${time}`],
   ['upgrade', '--to 3.6.17 --v2-api', amend({ ignoreAlarms: true }, 'v2Api'), '--to 3.6.17 --ignore-alarms'],
@@ -55,12 +55,12 @@ test.each<[OperationName, string, WayOut, string]>([
 );
 
 test.each<[OperationName, string, Input, WayOut, string]>([
-  ['recover', '--yes', { to: time, confirm: 'orders' }, amend({}, 'to'), '--yes'],
+  ['recover', '--yes', { to: time, confirm: 'orders' }, amend({}, 'to'), ''],
   ['restore', '--watch first --out f', { snapshot: true }, amend({ to: time }), `--snapshot f --to ${time}`],
   ['rotate instances', '--resume', { reason: 'r', Comment: 'x' }, amend({ newImage: true }), '--reason r --new-image'],
   ['drill freeze', '--watch first', { failure: 'freeze' }, amend({ seconds: 20 }), '--seconds 20'],
 ])('%s %s with the whole input %j is amended', (name, line, input, way, amended) =>
-  expectCommand(listCommandWords(way, { ...requestOf(name, line.split(' ')), input }), `${name} ${amended}`),
+  expectCommand(listCommandWords(way, { ...requestOf(name, line.split(' ')), input }), `${name} ${amended}`.trim()),
 );
 
 test.each([

@@ -9,6 +9,7 @@ import { afterEach, beforeEach, describe, expect, jest, test } from '@jest/globa
 import { toAmend } from '#model/reports/wayOut.ts';
 import type { Result } from '../../../infra/cli/operations/execute.ts';
 import { describeClientEffects } from '../../../tasks/recovery/decide/clientEffects.ts';
+import { toStepFields } from '../../../tasks/recovery/decide/steps.ts';
 import type { RecoveryPlan } from '../../../tasks/recovery/tasks.ts';
 import { newFolder } from '../../folders.ts';
 import { mockFunctionsOf } from '../../jest/mocks.ts';
@@ -72,7 +73,7 @@ describe('recover', () => {
     members: ['i-1'],
     archived: { at: time, base: 'base/key' },
     laterWrites: 1_200,
-    steps: ['Terminate i-1.', ...describeClientEffects({ ...outlook, ttls: [10] }, Date.parse(time))],
+    ...toStepFields(['Terminate i-1.', ...describeClientEffects({ ...outlook, ttls: [10] }, Date.parse(time))]),
   });
   const report = { cluster: 'orders', source: 'archive', to: time, stored: [{}], laterWrites: 1 };
   const recovered = { outcome: 'Cluster recovered', output: report };

@@ -145,8 +145,9 @@ test.each(cases.map(([line]) => line))(
     useRefusal(toAmend('try again', {}));
     const text = await printInBoth(`${line} --yes`, 1);
     expect(text).toContain(
-      `It is too early. Runbook npx etcd-appliance runbook preflight-failed To try again: npx etcd-appliance ${line} --yes `,
+      `It is too early. Runbook npx etcd-appliance runbook preflight-failed To try again: npx etcd-appliance ${line} `,
     );
+    expect(text).not.toContain('--yes');
     const json = JSON.parse((await runCommand(`${line} --yes --json`, 'pipe')).stdout);
     expect(json.failure ?? json).toMatchObject({ code: refusal.code });
   },

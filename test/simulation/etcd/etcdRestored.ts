@@ -30,7 +30,7 @@ export function restoredCluster(around: Omit<EtcdModelOptions, 'version'>, versi
   const names = listLogFiles(folder);
   const records = names.flatMap((one) => [...parseRecords(readFileSync(join(folder, one)), one === names.at(-1))]);
   const metadata = records.findLast(({ kind }) => kind === recordKinds.metadata);
-  if (metadata === undefined) throw new Error(`${folder} holds no log`);
+  if (metadata === undefined) throw new Error(`${folder} holds no WAL`);
   const { memberId, clusterId } = parseMetadata(metadata);
   const log = records.filter(({ kind }) => kind === recordKinds.entry);
   const snapshot = records.find(({ kind }) => kind === recordKinds.snapshot);
@@ -43,7 +43,7 @@ export function restoredCluster(around: Omit<EtcdModelOptions, 'version'>, versi
       numberIn(fields, 3) - firstIndex,
       Buffer.from(bytesIn(fields, 4)),
     ];
-    if (index > entries.length + 1) throw new Error(`the log lacks the entry ${entries.length + 1}`);
+    if (index > entries.length + 1) throw new Error(`the WAL lacks the entry ${entries.length + 1}`);
     entries.length = index - 1;
     entries.push({ by: version, store: type === 0 && data.length > 0 ? 'v3' : null, type, data });
   }

@@ -131,7 +131,7 @@ describe('the actions of AdoptCluster', () => {
 test('RecoverCluster refuses the phases in which no instance would start with its data', () => {
   const refused = phases.filter((phase) => listAdoptionObstacles(inPhase(phase)).length > 0);
   expect(refused).toEqual(['preparing', ...backwardPhases]);
-  expect(listAdoptionObstacles(inPhase('leaving')).join()).toContain('{"action": "adopt"}');
+  expect(listAdoptionObstacles(inPhase('leaving'))).toMatchObject([{ ways: [{ input: { action: 'adopt' } }] }]);
 });
 
 describe('a deployment during an adoption', () => {

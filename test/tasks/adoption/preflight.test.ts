@@ -111,15 +111,16 @@ describe('the preflight of an adoption', () => {
 describe('a certificate that one side does not trust', () => {
   const rejected = '80B1:error:0A000418:SSL routines:ssl3_read_bytes:tlsv1 alert unknown ca:rec_layer_s3.c:916:';
   const unknown = 'unable to verify the first certificate';
-  const atEndpoints = (problem: string) => ({
+  const atEndpoints = (problem: string, more = {}) => ({
     members: [],
-    endpoints: [1, 2, 3].map((n) => ({ url: `https://10.0.0.${n}:2379`, clusterId: '', problem })),
+    endpoints: [1, 2, 3].map((n) => ({ url: `https://10.0.0.${n}:2379`, clusterId: '', problem, ...more })),
   });
   const atPeers = (peerProblem: string) => ({ members: [1, 2, 3].map((n) => oldMember(n, {}, { peerProblem })) });
 
   test.each([
     [/old members do not trust the new CA \(.*crossSigned/, atEndpoints(rejected)],
     [/do not trust the new CA for peers.*old3.*--peer-cert-allowed-cn/, atPeers(rejected)],
+    [/do not accept the field certificate/, atEndpoints(rejected, { hasLoginFailed: true })],
     [/lacks the CA of the old members/, atEndpoints(unknown)],
     [/lacks the CA of the old peers/, atPeers(unknown)],
   ])('has one reason for all instances and members: %s', (reason, survey) => {

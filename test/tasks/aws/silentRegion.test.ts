@@ -89,7 +89,7 @@ test('a recovery counts the voters of all regions that are given up, also by a c
   );
   expect(await whyOldClusterMayContinue(reports, second)).toBeNull();
   answer({ Query: { Items: [marshall({ event: 'membership', before: [], after: ['a i-1', 'c i-3', 'd i-4'] })] } });
-  expect(await whyOldClusterMayContinue(reports, second)).toContain('could be a quorum');
+  expect((await whyOldClusterMayContinue(reports, second))?.text).toContain('could be a quorum');
 });
 
 test.each([{ action: 'resume' }, { addRegion: second, homeMembers: 2, secondMembers: 1 }])(

@@ -87,7 +87,7 @@ test('an unfinished rotation is a warning that names who has to renew, and no pr
   for (const step of ['trust', 'sign'] as const) {
     await force(step);
     await issue('app');
-    const warnings = [expect.stringMatching(/unfinished.*clients: billing\./)];
+    const warnings = [expect.stringMatching(/unfinished.*clients: billing$/)];
     expect(await readReports()).toMatchObject({ ...noLockOut, warnings });
     await issue('billing');
     expect((await readReports()).warnings).toEqual([expect.not.stringContaining('billing')]);

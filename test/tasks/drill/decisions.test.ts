@@ -3,7 +3,8 @@
 import { describe, expect, test } from '@jest/globals';
 import { formatFinding } from '#model/reports/findings.ts';
 import type { Description, WatchedDrill } from '../../../agent/protocol.ts';
-import { reportText } from '../../../infra/cli/drill/text.ts';
+import { drillOutcome } from '../../../infra/cli/drill/text.ts';
+import { outcomeText } from '../../../infra/cli/shared/form.ts';
 import type { MemberSurvey } from '../../../tasks/cluster/decide/clusterFacts.ts';
 import { drillPlan } from '../../../tasks/drill/decide/drillPlan.ts';
 import { type DrillFacts, drillProblems } from '../../../tasks/drill/decide/drillPreflight.ts';
@@ -112,7 +113,9 @@ describe('the report', () => {
   });
 
   test('its text marks the missed line, with the reason of a failed read, and names the alarm', () => {
-    const text = reportText(assess({ archiveLag: open(75), unread: { archiveLag: 'throttled' } }).report);
+    const text = outcomeText(
+      drillOutcome(assess({ archiveLag: open(75), unread: { archiveLag: 'throttled' } }).report),
+    );
     expect(text.match(/.*MISSED.*/g)).toEqual([expect.stringMatching(/archive +75 s +20 s .*throttled/)]);
     expect(text).toContain('ArchiveLate');
   });

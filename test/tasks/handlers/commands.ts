@@ -76,6 +76,8 @@ export function commandTests(): void {
 
   test.each([
     [{ Status: 'Failed', ResponseCode: 127 }, 'InstanceNotReachable', 'is not running yet: (empty)'],
+    [{ Status: 'Failed', ResponseCode: 69 }, 'InstanceNotReachable', 'i-1 does not answer'],
+    // From an agent of 2.0.
     [
       { Status: 'Failed', StandardErrorContent: 'the agent does not answer on x' },
       'InstanceNotReachable',

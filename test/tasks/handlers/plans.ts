@@ -2,7 +2,8 @@
 
 import { beforeEach, expect, test } from '@jest/globals';
 import { beginPause, toPauseRecord } from '#model/record/pause.ts';
-import { planText } from '../../../infra/cli/upgrade/plan.ts';
+import { planText } from '../../../infra/cli/shared/form.ts';
+import { upgradePlan } from '../../../infra/cli/upgrade/view.ts';
 import { nameHolder } from '../../../tasks/lock/decide/lockRules.ts';
 import type { TaskName } from '../../../tasks/operations.ts';
 import { type Agent, setAgents } from '../../fakes/agents.ts';
@@ -72,7 +73,9 @@ export function planTests(): void {
 
   test('etcd-appliance upgrade shows the warning with the plan', async () => {
     await Promise.all([created(), recordExpiredClient()]);
-    expect(planText(await plan('planUpgrade', { to: '3.5.34' }))).toMatch(expiredClientWarning);
+    expect(planText(upgradePlan(await plan('planUpgrade', { to: '3.5.34' }), {}, String))).toMatch(
+      expiredClientWarning,
+    );
   });
 
   test.each(tasks.slice(2))('%s resumes with an unhealthy member', async (task) => {

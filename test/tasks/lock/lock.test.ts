@@ -36,7 +36,8 @@ describe('the lock', () => {
     expect(await take('one')).toEqual({ token: 1 });
     await expect(take('two')).rejects.toMatchObject({
       name: 'LockHeld',
-      message: expect.stringMatching(/\(one\) has held the operation lock.* run status/),
+      message: expect.stringMatching(/\(one\) has held the operation lock/),
+      facts: { ways: [{ command: ['etcd-appliance', 'status'] }] },
     });
     expect(await releaseLock({ execution: 'one', token: 1 })).toEqual({ released: true });
     expect(await releaseLock({ execution: 'one', token: 1 })).toEqual({ released: true });

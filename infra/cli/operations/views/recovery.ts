@@ -2,45 +2,33 @@
 import { describeUnknownTime } from '../../../../tasks/recovery/decide/loss.ts';
 import { describeRestorePoint } from '../../../../tasks/recovery/decide/recoveryPlan.ts';
 import { findSnapshotUrl } from '../../../../tasks/recovery/decide/snapshotRules.ts';
+import type { StepKind } from '../../../../tasks/recovery/decide/steps.ts';
 import type { RecoveryPlan, RecoveryReport } from '../../../../tasks/recovery/tasks.ts';
 import { labelledLines, sentence } from '../../shared/form.ts';
 import { countText } from '../../shared/text.ts';
 import { isEarlier } from '../table.ts';
 import type { Context, View } from './view.ts';
 
-/** The plan has these facts only as sentences among its steps, where an operator would miss them. */
-const kinds = {
-  warning: /^(Not possible yet|Warning): /,
-  release: /^The new cluster runs/,
-  clients: /^Clients /,
-  space: /^The database takes /,
-  loss: /^(Writes after|No record covers|A part of the archive is missing|Revoke )/,
-  // The plan has it as a field too.
-  knownLoss: /^Loss: /,
-  // An estimate. The plan's field has the exact number.
-  laterWrites: /^Leave out about /,
-} as const;
-
 export const recoveryView: View<RecoveryPlan, RecoveryReport> = {
   plan(plan, context) {
-    const { cluster, members, steps, warnings = [] } = plan;
-    const ofKind = (kind: RegExp) => steps.filter((step) => kind.test(step));
+    const { cluster, members, steps, stepKinds, warnings = [] } = plan;
+    const ofKind = (kind: StepKind) => steps.filter((_, index) => (stepKinds?.[index] ?? 'action') === kind);
     const state = stateText(plan);
-    const lost = [...lostWrites(plan), ...ofKind(kinds.loss).filter((step) => !step.includes('Leases revoked: 0,'))];
+    const lost = [...lostWrites(plan), ...ofKind('loss')];
     return {
       title: `recover cluster ${cluster} to ${state}`,
-      steps: steps.filter((step) => !Object.values(kinds).some((kind) => kind.test(step))),
+      steps: ofKind('action'),
       details: labelledLines([
-        ['Space', ofKind(kinds.space)],
-        ['Clients', ofKind(kinds.clients)],
+        ['Space', ofKind('space')],
+        ['Clients', ofKind('clients')],
       ]),
-      warnings: [...ofKind(kinds.warning).map((step) => step.replace(/^Warning: /, '')), ...warnings],
+      warnings: [...ofKind('warning'), ...warnings],
       changes: [
         `The whole cluster returns to ${state}.`,
-        ...ofKind(kinds.release),
+        ...ofKind('release'),
         ...(members.length === 0 ? [] : ['All its members are stopped, and their instances are replaced.']),
       ],
-      lost: lost.length > 0 ? lost : ['No write is known to be lost.'],
+      lost: lost.length > 0 ? lost : [stepKinds ? 'No write is known to be lost.' : 'See the steps above.'],
       undo: undoOf(members.length > 0 || plan.folder !== null, context),
     };
   },

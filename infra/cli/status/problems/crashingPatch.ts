@@ -6,8 +6,8 @@ import { buildWaitForRegions, listRecoveryWithout } from '../../../../tasks/advi
 import { assessCluster } from '../../../../tasks/cluster/decide/clusterPicture.ts';
 import { listReports } from '../../../../tasks/cluster/decide/instanceFacts.ts';
 import { buildReturn, type CrashingPatch, findSuspectedPatch } from '../../../../tasks/upgrade/decide/revival.ts';
+import { toStopHolder } from '../../operations/advice.ts';
 import type { StatusFacts } from '../facts.ts';
-import { buildStop } from './stopHolder.ts';
 
 export function findPatchInStatus(facts: StatusFacts): CrashingPatch | null {
   return findSuspectedPatch(facts.upgrade, listReports(facts), facts.group.desired, Date.parse(facts.at));
@@ -50,7 +50,7 @@ export function withWayBack(problems: readonly Problem[], facts: StatusFacts): r
 function listStepsToFreeLock({ lock, holderEnded }: StatusFacts): readonly WayOut[] {
   if (lock?.holder === undefined) return [];
   return [
-    ...(holderEnded ? [] : [buildStop(`stop ${lock.purpose} first`, lock)]),
+    ...(holderEnded ? [] : [toStopHolder(`stop ${lock.purpose} first`, lock)]),
     ...(lock.purpose === 'RollingUpgrade' ? [] : [toRun('free the lock for the next step', ownProgram, 'unlock')]),
   ];
 }

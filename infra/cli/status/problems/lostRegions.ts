@@ -12,6 +12,7 @@ import { assessCluster } from '../../../../tasks/cluster/decide/clusterPicture.t
 import { listCounts, sumMembers } from '../../../../tasks/cluster/decide/memberCounts.ts';
 import { listStepsAfterGivingUp } from '../../../../tasks/regions/decide/nextSteps.ts';
 import { isEvenInOneRegion, whyLayoutIsRefused } from '../../../../tasks/regions/decide/regionLayout.ts';
+import { toStopHolder } from '../../operations/advice.ts';
 import { countText } from '../../shared/text.ts';
 import { type StatusFacts, toWarning, type Warning } from '../facts.ts';
 
@@ -48,9 +49,11 @@ function describeSilentRegion(
   const ways = listWaysOfSilence(facts, silence);
   if (lock?.holder === undefined) return { sentences, ways };
   // The problem of a halt has its own ways out.
-  const ending = holderEnded ? `end the halted ${lock.purpose}` : `stop the execution ${lock.holder}`;
-  const advice = ways.length > 1 ? [`To give it up, first ${ending}`] : [];
-  return { sentences: [...sentences, 'Wait for the region', ...advice], ways: [] };
+  const canGiveUp = ways.length > 1;
+  const advice = canGiveUp && holderEnded ? [`To give it up, first end the halted ${lock.purpose}`] : [];
+  const stop =
+    canGiveUp && !holderEnded ? [toStopHolder(`stop ${lock.purpose} before you give the region up`, lock)] : [];
+  return { sentences: [...sentences, 'Wait for the region', ...advice], ways: stop };
 }
 
 /** Returns nothing for any other region, and for a cluster in one region. */

@@ -6,8 +6,8 @@ import { replacesLostMembers } from '../../../../tasks/advice/decide/haltSummary
 import { isSwitchedOff } from '../../../../tasks/cluster/decide/clusterPicture.ts';
 import { describeLost, mayPlanAgain } from '../../../../tasks/cluster/decide/fullStrength.ts';
 import { isSuccessorState } from '../../../../workflows/states/stateNames.ts';
+import { toStopHolder } from '../../operations/advice.ts';
 import { type StatusFacts, toWarning, type Warning } from '../facts.ts';
-import { buildStop } from './stopHolder.ts';
 
 type LossFacts = Pick<StatusFacts, 'lock' | 'group' | 'silent' | 'regions' | 'dormant'>;
 
@@ -62,11 +62,11 @@ export function warnOfLoss(facts: StatusFacts): readonly Warning[] {
   if (!replacesLostMembers(lock)) {
     const text = `${what}, in which no instance can join. Stop and abandon it, wait until the new member has joined, and begin again`;
     const ways = [
-      buildStop('stop it', lock),
+      toStopHolder('stop it', lock),
       toStart('then abandon it', lock.purpose as MachineName, { action: 'abandon' }),
     ];
     return [toWarning('instance-lost', { text, ways })];
   }
   const text = `${what}, which waits until all members are healthy voters, and then plans again`;
-  return mayPlanAgain(lock) ? [toWarning('instance-lost', { text, ways: [buildStop('end that wait', lock)] })] : [];
+  return mayPlanAgain(lock) ? [toWarning('instance-lost', { text, ways: [toStopHolder('end that wait', lock)] })] : [];
 }

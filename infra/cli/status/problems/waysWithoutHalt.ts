@@ -6,6 +6,7 @@ import { buildWait } from '../../../../tasks/advice/decide/wayOut.ts';
 import {
   buildWaitForQuorum,
   isWithoutOwnQuorum,
+  listServiceChecks,
   listWaysFromSwitchOff,
   listWaysFromUncheckedData,
   listWaysToRecovery,
@@ -44,5 +45,5 @@ function listWaysWithFreeLock(facts: StatusFacts): readonly WayOut[] {
   // The problems of such a cluster say how it starts, or why it must not.
   if (facts.bootstrap?.createdAt === undefined || isWithoutOwnQuorum(facts)) return [];
   const toRecovery = listWaysToRecovery(facts);
-  return toRecovery.length > 0 ? toRecovery : [buildWaitForQuorum(facts)];
+  return toRecovery.length > 0 ? toRecovery : [buildWaitForQuorum(facts), ...listServiceChecks(facts)];
 }

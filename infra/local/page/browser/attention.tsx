@@ -2,8 +2,8 @@
 
 import type { ComponentChildren } from 'preact';
 import { useContext } from 'preact/hooks';
+import { getPage, getTitle } from '#model/reports/codes.ts';
 import type { Finding as Found } from '#model/reports/findings.ts';
-import { titleOfProblem, titleOfWarning } from '../../../cli/status/verdict/titles.ts';
 import { clientsCutOff } from '../health.ts';
 import type { ExecutionSummary, MembersView, StateStatus } from '../views.ts';
 import { sayWhatToDo } from './answers.ts';
@@ -63,7 +63,7 @@ export function Attention({ view, executions, mayChange, hasRegions }: Props) {
           <Finding
             key={heading}
             status="caught"
-            title={titleOfProblem({ heading })}
+            title={getTitle(heading)}
             isOpen={heading === 'quorum-needs-instances'}
           >
             {same.map(showFinding)}
@@ -78,10 +78,10 @@ export function Attention({ view, executions, mayChange, hasRegions }: Props) {
             <Runbook heading={heading} />
           </Finding>
         ))}
-        {[...Map.groupBy(warnings, ({ page }) => page)].map(([page, same]) => (
-          <Finding key={page} status="aborted" title={`Warning: ${titleOfWarning({ page })}`}>
+        {[...Map.groupBy(warnings, ({ code }) => code)].map(([code, same]) => (
+          <Finding key={code} status="aborted" title={`Warning: ${getTitle(code)}`}>
             {same.map(showFinding)}
-            <code>{page}</code>
+            <code>{getPage(code)}</code>
           </Finding>
         ))}
         {paused.length > 0 && (

@@ -2,8 +2,10 @@
  * Dead hosts and the actions of the EC2 console, one after the other on one cluster. The operator does nothing but run
  * the commands in the first problem of the status.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals';
+import { formatFinding } from '#model/reports/findings.ts';
 import { statusText } from '../../../../infra/cli/status/print/plainText.ts';
 import { problemsOf } from '../../../../infra/cli/status/problems/findProblems.ts';
 import { findWaysOut } from '../../../../infra/cli/status/problems/haltedOperation.ts';
@@ -138,7 +140,7 @@ async function expectFullStrength(members = 3): Promise<readonly string[]> {
   await until(async () => {
     await sleep(10_000);
     const [first] = problemsOf(await readStatusHere(cluster));
-    for (const command of listAwsCommands(first?.text ?? '')) {
+    for (const command of listAwsCommands(formatFinding(first ?? ''))) {
       commands.push(command);
       await runAws(cluster, command);
     }

@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'expect';
+import { formatFinding } from '#model/reports/findings.ts';
 import { problemsOf } from '../../../../infra/cli/status/problems/findProblems.ts';
 import { awaitHealthState, stateNames } from '../../../../workflows/states/stateNames.ts';
 import { listAdvisedStarts } from '../../../cluster/support/advisedStarts.ts';
@@ -30,7 +31,7 @@ export async function playCrashingPatch(simulation: Simulation, plan: Plan): Pro
     if (!goesBackByItself) await followFirstAdvice(cluster, plan);
     // The next window must not repeat the patch.
     const { output } = await succeeds(maintain(cluster, { scheduled: true }));
-    expect(JSON.parse(output ?? '').waitsFor[0]).toContain("until an operator runs 'maintain'");
+    expect(JSON.parse(output ?? '').ways[0]).toMatchObject({ machine: 'Maintenance', input: {} });
 
     await expectOldPatch(cluster, plan);
     expect(client.firstWriteAfter(0)).toBeDefined();
@@ -131,7 +132,7 @@ function crash({ weather }: Simulation, members: readonly Member[]): void {
 
 async function followFirstAdvice(cluster: TestCluster, { trouble }: Plan): Promise<void> {
   await sleep(trouble === 'lateOperator' ? 4 * 60_000 : crashLoopMs);
-  const problems = problemsOf(await readStatusHere(cluster)).map(({ text }) => text);
+  const problems = problemsOf(await readStatusHere(cluster)).map(formatFinding);
   const advice = problems.find((text) => /RollingUpgrade with|RecoverCluster/.test(text)) ?? problems.join('\n');
   if (trouble === 'lostMajority') {
     expect(advice).not.toContain('start RollingUpgrade');

@@ -93,7 +93,7 @@ test('all members stop and stay stopped, the archive has every write, and deleti
   expect(await countRunning()).toBe(0);
   // Over a whole round of the duties, since another duty must not clear the problem.
   for (let look = 0; look < 6; look++, await sleep(1_000))
-    expect(problemsOf(await readStatusHere(cluster))).toEqual([
+    expect(problemsOf(await readStatusHere(cluster))).toMatchObject([
       { heading: 'cluster-replaced', text: expect.stringContaining('in eu-west-3 has taken over') },
     ]);
   expect(await client.lostInArchive()).toBeNull();

@@ -66,7 +66,7 @@ test.each([
   const ended = maintain(cluster, { scheduled: true });
   await beforeState(cluster.localAws, state, () => crashRelease(cluster, to));
   const crashedAtMs = Date.now();
-  expect((await ended).cause).toContain('has taken the patch back');
+  expect((await ended).cause).toContain('has rolled back the patch');
   expect(Date.now() - crashedAtMs).toBeLessThan(4 * minuteMs);
   simulation.weather.failingStarts.clear();
   await succeeds(maintain(cluster, { scheduled: true }));

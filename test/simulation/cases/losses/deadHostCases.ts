@@ -9,7 +9,6 @@ import { upgrade } from '../../../cluster/support/executions.ts';
 import { groupOf, settled } from '../../../cluster/support/group.ts';
 import { beforeState } from '../../../cluster/support/lambdas.ts';
 import { foundLongAgo, maintain } from '../../../cluster/support/maintenance.ts';
-import { lockOf } from '../../../cluster/support/record.ts';
 import { expectUpgraded, findRunning } from '../../../cluster/support/upgrade.ts';
 import { until } from '../schedules/waits.ts';
 import { createGated, freeze, lose, losses, minuteMs, old, readFindings, to } from './support.ts';
@@ -25,7 +24,7 @@ test.each([
     await losses[loss](cluster, await findRunning(cluster, release));
     await setAlarm(cluster, 'ALARM');
   });
-  expect((await maintain(cluster, { scheduled: true })).cause).toContain('has taken the patch back');
+  expect((await maintain(cluster, { scheduled: true })).cause).toContain('has rolled back the patch');
   await expectUpgraded(cluster, old, 3);
   await expectAtRest(cluster);
 });
@@ -40,10 +39,10 @@ test('a way back waits ten minutes for a host that AWS never reports, and the st
   });
   await beforeState(cluster.localAws, lossStates.check, () => {});
   const sinceMs = Date.now();
-  expect(await readFindings(cluster)).toContain(`stop the execution ${(await lockOf(cluster))?.holder}`);
-  expect((await ended).cause).toContain('failed to take the patch back');
+  expect(await readFindings(cluster)).toContain('etcd-appliance upgrade --stop');
+  expect((await ended).cause).toContain('failed to roll back the patch');
   expect(Date.now() - sinceMs).toBeLessThan(10 * minuteMs);
-  expect(await readFindings(cluster)).toContain('failed to take the patch back');
+  expect(await readFindings(cluster)).toContain('failed to roll back the patch');
 });
 
 test('an alarm halts an upgrade that waits for a dead host', async () => {

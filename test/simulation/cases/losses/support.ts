@@ -1,5 +1,6 @@
 /** The cluster and the faults of the tests in this folder. */
 
+import { formatFinding } from '#model/reports/findings.ts';
 import { formatWays } from '#model/reports/wayOut.ts';
 import { latestPatch } from '#model/versions/minors.ts';
 import { problemsOf } from '../../../../infra/cli/status/problems/findProblems.ts';
@@ -43,6 +44,6 @@ export const losses = { 'dead host': freeze, 'terminated instance': lose };
 /** Returns the problems, the warnings and the ways out of the status. As `readStatusHere`, for one cluster in a file. */
 export async function readFindings(cluster: TestCluster): Promise<string> {
   const facts = await readStatusHere(cluster);
-  const texts = [...problemsOf(facts), ...warningsOf(facts)].map(({ text }) => text);
+  const texts = [...problemsOf(facts), ...warningsOf(facts)].map(formatFinding);
   return [...texts, formatWays(findWaysOut(facts))].filter(Boolean).join('\n');
 }

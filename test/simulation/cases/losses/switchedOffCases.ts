@@ -131,7 +131,10 @@ test.each(cases)('$machine with $input is switched off at $state', async (one) =
   expect([error, cause]).toEqual(['ClusterSwitchedOff', expect.stringMatching(ofCapacity)]);
   expect(cause).not.toMatch(ofLoss);
   const [first, second] = await awaitWays(cluster, async () => (await cluster.members()).length === 0);
-  expect([first?.goal, second?.machine]).toEqual([expect.stringMatching(ofCapacity), machine]);
+  expect([first?.command?.join(' '), second?.machine]).toEqual([
+    expect.stringMatching(/--desired-capacity \d/),
+    machine,
+  ]);
   const written = await traffic.stop();
 
   await setCapacity(cluster, 3);
@@ -159,7 +162,7 @@ test.each([stateNames.addInstance, stateNames.awaitNewMemberHealth])(
     expect([error, cause]).toEqual(['ClusterSwitchedOff', expect.stringMatching(ofCapacity)]);
     expect(cause).not.toMatch(ofLoss);
     await awaitWays(cluster, async () => (await cluster.members()).length === 0);
-    expect(await readFindings(cluster)).toContain('capacity of the group is raised');
+    expect(await readFindings(cluster)).toContain('capacity of the Auto Scaling group is raised');
     const written = await traffic.stop();
 
     await setCapacity(cluster, 3);

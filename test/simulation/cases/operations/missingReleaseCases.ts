@@ -24,7 +24,7 @@ test('a cluster whose release has no checksum is deployed, asks for the upload, 
   });
   expect(await cluster.ended(cluster.firstExecution)).toMatchObject({
     error: 'ReleaseUnavailable',
-    cause: expect.stringMatching(RegExp(`^for v in 2.1.1; .* s3://${cluster.outputs.BucketName}/.*; done$`, 'm')),
+    cause: expect.stringMatching(RegExp(`sh -c 'for v in 2.1.1; .* s3://${cluster.outputs.BucketName}/.*; done'`)),
   });
   upload();
   await succeeds(bootstrap(cluster, { cluster: 'etcd' }));

@@ -1,6 +1,7 @@
 /** An operator who tries every way that `status` prints while the failures last, and takes one of them. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { formatFinding } from '#model/reports/findings.ts';
 import { formatWays } from '#model/reports/wayOut.ts';
 import { findProgrammingError } from '../../../../agent/host/errors.ts';
 import { problemsOf } from '../../../../infra/cli/status/problems/findProblems.ts';
@@ -36,7 +37,7 @@ export async function readFindings({ cluster, watch, faults }: Scene): Promise<F
     return { problems: [facts.message], warnings: [], ways: '', world: faults };
   }
   const [problems = [], warnings = []] = [problemsOf(facts), warningsOf(facts)].map((found) =>
-    found.map(({ text }) => text),
+    found.map(formatFinding),
   );
   const ways = formatWays(findWaysOut(facts));
   watch.say('OPERATOR', `reads: ${problems.join(' | ') || 'no problems'}`, { warnings, ways });
@@ -69,7 +70,7 @@ function listCommands({ cluster, watch }: Scene, text: string): (() => Promise<v
   const changes = listAwsCommands(text).filter((command) => /^(ec2|autoscaling) (?!describe|get)/.test(command));
   const commands: readonly (readonly [what: string, run: () => Promise<unknown>])[] = [
     ...(execution === undefined ? [] : [['stops the execution', () => stop(cluster, execution)] as const]),
-    ...(text.includes('run the command unlock') ? [['frees the lock', () => clearLock(cluster)] as const] : []),
+    ...(text.includes('etcd-appliance unlock') ? [['frees the lock', () => clearLock(cluster)] as const] : []),
     ...changes.map((command) => [`runs aws ${command}`, () => runAws(cluster, command)] as const),
   ];
   return commands.map(([what, run]) => async () => {

@@ -1,8 +1,10 @@
 /** An operator who ends a halt with the inputs that `status` prints, and knows nothing else. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { formatFinding } from '#model/reports/findings.ts';
 import { problemsOf } from '../../../../infra/cli/status/problems/findProblems.ts';
-import { nameExecution } from '../../../../tasks/lock/decide/lockRules.ts';
+import { describeHalt } from '../../../../infra/cli/status/problems/haltedOperation.ts';
+import { isUnlock } from '../../../../tasks/advice/decide/wayOut.ts';
 import { type AdvisedStart, listAdvisedStarts } from '../../../cluster/support/advisedStarts.ts';
 import { readStatusHere } from '../../../cluster/support/console.ts';
 import { clearLock, itemOf, lockOf } from '../../../cluster/support/record.ts';
@@ -24,9 +26,11 @@ async function readAdvice({ cluster }: Scene): Promise<Advice> {
   for (const untilMs = Date.now() + patienceMs; ; await sleep(pollMs)) {
     const facts = await readStatusHere(cluster);
     const { holder, purpose } = facts.lock ?? {};
-    const halt = problemsOf(facts).find(({ text }) => holder !== undefined && text.includes(nameExecution(holder)));
-    const starts = listAdvisedStarts(halt?.text ?? '');
-    const offersUnlock = halt?.text.includes('run the command unlock') ?? false;
+    const halt = problemsOf(facts).find(
+      ({ heading }) => holder !== undefined && heading === describeHalt(facts).heading,
+    );
+    const starts = listAdvisedStarts(formatFinding(halt ?? ''));
+    const offersUnlock = halt?.ways?.some(isUnlock) ?? false;
     // An instance that the lock keeps from joining, such as one that measures, waits for the operator.
     const instances = facts.group.instances.filter(({ agent }) => agent?.code !== 'lockHeld');
     const desired = facts.group.desired - (facts.group.instances.length - instances.length);

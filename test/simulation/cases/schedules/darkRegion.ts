@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { formatFinding } from '#model/reports/findings.ts';
 import { problemsOf } from '../../../../infra/cli/status/problems/findProblems.ts';
 import { listAdvisedStarts } from '../../../cluster/support/advisedStarts.ts';
 import { testRegions } from '../../../cluster/support/cluster.ts';
@@ -25,14 +26,14 @@ export function goDark({ scene, random, say }: Occasion, services?: readonly str
 
 /** Returns the texts of the problems, the most urgent first. */
 export async function readProblems({ cluster, watch }: Scene): Promise<string> {
-  const texts = problemsOf(await readStatusHere(cluster)).map(({ text }) => text);
+  const texts = problemsOf(await readStatusHere(cluster)).map(formatFinding);
   watch.say('OPERATOR', `reads: ${texts.join(' | ')}`);
   return texts.join('\n');
 }
 
 /** @throws Error unless a failure names the region, the state of the cluster without it, and where the ways out are */
 export function expectChoice(failure: string | null): void {
-  assert.match(failure ?? 'it has succeeded', new RegExp(`Without ${farRegion}, .*Run status`));
+  assert.match(failure ?? 'it has succeeded', new RegExp(`Without ${farRegion}, .*etcd-appliance status`));
 }
 
 export class AdviceFailed extends Error {}
@@ -54,7 +55,7 @@ export async function followAdviceToFullStrength(scene: Scene): Promise<void> {
 /** @throws AdviceFailed */
 async function takeFirstAdvice(scene: Scene, problems: string): Promise<void> {
   const [advice = '', execution] =
-    /stop the execution ([\w:-]+)|run the command unlock|start \w+ with \{.*?\}/.exec(problems) ?? [];
+    /stop the execution ([\w:-]+)|etcd-appliance unlock|start \w+ with \{.*?\}/.exec(problems) ?? [];
   if (execution !== undefined) await stop(scene.cluster, execution);
   if (advice.endsWith('unlock')) await clearLock(scene.cluster);
   for (const { machine, input } of listAdvisedStarts(advice)) {

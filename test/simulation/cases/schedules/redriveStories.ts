@@ -33,7 +33,7 @@ export function withRefusedRedrive({ starts: _, ...scenario }: Scenario, task: s
     const operator = createOperator(stage.scene);
     const event = await operator.interrupted(machine, request, task, 'before');
     if (event.parent !== undefined) await expectRefusal(operator, event.execution, topOf(event));
-    await expectRefusal(operator, topOf(event), `start a new execution of ${machine}`);
+    await expectRefusal(operator, topOf(event), 'start a new execution');
   };
   return { ...scenario, story, detours: [], hasDryRun: false, hasInstantDns: true };
 }
@@ -48,7 +48,7 @@ export const othersAreRefused: Story = async ({ scene }) => {
     ['Drill', { failure: 'terminate' }, 'terminateLeader'],
   ] as const) {
     const { execution } = await operator.interrupted(machine, request, task, 'before');
-    await expectRefusal(operator, execution, `start a new execution of ${machine}`);
+    await expectRefusal(operator, execution, 'start a new execution');
   }
 };
 
@@ -61,7 +61,7 @@ export const maintenanceIsRefused: Story = async ({ scene }) => {
   operator.stopsInstead = execution;
   expect(await failureOf(scene, execution)).toMatch(/^ABORTED/);
   operator.interrupts = () => null;
-  await expectRefusal(operator, execution, 'start a new execution of Maintenance');
+  await expectRefusal(operator, execution, 'start a new execution');
 };
 
 /** An upgrade is stopped, and halts. Other executions take its lock, or an operator frees it. */

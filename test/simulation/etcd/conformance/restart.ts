@@ -39,7 +39,7 @@ async function sendRequests(member: Member): Promise<Record<string, string>> {
   const outcomes = Object.entries(requests).map(([name, request]) =>
     request.then(
       () => [name, 'answered'],
-      ({ message }: Error) => [name, isTimeout(message) ? 'timed out' : message],
+      (error: Error) => [name, isTimeout(error) ? 'timed out' : error.message],
     ),
   );
   return Object.fromEntries(await Promise.all(outcomes));

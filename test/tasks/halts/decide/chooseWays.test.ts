@@ -2,8 +2,9 @@
 
 import { expect, test } from '@jest/globals';
 import type { LockRecord, RegionChangeRecord, UpgradeRecord } from '#model/record/record.ts';
+import { formatFinding } from '#model/reports/findings.ts';
 import { formatWays } from '#model/reports/wayOut.ts';
-import { formatCommand } from '../../../../infra/cli/operations/advice.ts';
+import { listCommandWords } from '../../../../infra/cli/operations/advice.ts';
 import { requestOf } from '../../../../infra/cli/operations/request.ts';
 import { describeHalt } from '../../../../infra/cli/status/problems/haltedOperation.ts';
 import { summarizeHalt } from '../../../../tasks/advice/decide/haltSummary.ts';
@@ -150,8 +151,8 @@ test.each<[string, string, string, Changes]>([
         ? planAbandonment(facts, 'etcd')
         : planUpgrade(factsOf(surveys, { lock, upgrade, releases, holderEnded: true }), request, 'etcd');
     expect(planned).toMatchObject({ verdict: 'planned' });
-    const options = formatCommand(way, () => '').trim();
-    expect(requestOf('upgrade', options.split(' '))?.input).toEqual(way.input);
+    const options = listCommandWords(way).slice(2);
+    expect(requestOf('upgrade', options)?.input).toEqual(way.input);
   }
 
   const instances = reports.map(({ instanceId, description }) => instance(1, { instanceId, agent: description }));
@@ -166,7 +167,7 @@ test.each<[string, string, string, Changes]>([
   };
   for (const text of [
     summarizeHalt(holder, { error: 'Broken', text: '' }, { lock, ways }).summary,
-    describeHalt(status).problem.text,
+    formatFinding(describeHalt(status)),
   ])
     expect(listAdvisedStarts(text)).toEqual(ways.map(({ machine, input }) => ({ machine, input })));
 });

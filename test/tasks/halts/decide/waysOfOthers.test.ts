@@ -2,6 +2,7 @@
 
 import { randomUUID } from 'node:crypto';
 import { expect, test } from '@jest/globals';
+import { formatFinding } from '#model/reports/findings.ts';
 import type { Description } from '../../../../agent/protocol.ts';
 import { parseCommandLine } from '../../../../infra/cli/commands.ts';
 import type { StatusFacts } from '../../../../infra/cli/status/facts.ts';
@@ -41,7 +42,7 @@ async function listCommands(facts: StatusFacts): Promise<string> {
   const commands = details.flatMap((line) => /^ +\$ (.*)/.exec(line)?.[1] ?? []);
   const parsed = await Promise.all(commands.map((command) => parseCommandLine(command.split(' '))));
   const starts = parsed.flatMap(({ machine, input = {} }) => (machine ? { machine, input } : []));
-  expect(problems.flatMap(({ text }) => listAdvisedStarts(text))).toMatchObject(starts);
+  expect(problems.map(formatFinding).flatMap(listAdvisedStarts)).toMatchObject(starts);
   expect(showOnPage(facts).upkeep.lock?.held?.ways?.filter(({ machine }) => machine)).toMatchObject(starts);
   return commands.join(', ');
 }

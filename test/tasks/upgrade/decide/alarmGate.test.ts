@@ -4,7 +4,8 @@ import { expect, test } from '@jest/globals';
 import { type AlarmGate, longestBakeSeconds } from '#model/record/alarmGate.ts';
 import { parseSettings } from '../../../../infra/cdk/settings/settings.ts';
 import { warningsOf } from '../../../../infra/cdk/settings/warnings.ts';
-import { planText } from '../../../../infra/cli/upgrade/plan.ts';
+import { planText } from '../../../../infra/cli/shared/form.ts';
+import { upgradePlan } from '../../../../infra/cli/upgrade/view.ts';
 import { judgeAlarms, parseAlarmName, warnOfSlowAlarms } from '../../../../tasks/cluster/decide/alarmStates.ts';
 import {
   chooseBakeSeconds,
@@ -131,7 +132,7 @@ test.each([
 ])('without alarms, the plan from %s with %j names its point of no return', (from, input, point) => {
   const [planned, request] = plan([from, from, from], input);
   expect(summarizePlan(planned, request)).toMatch(point);
-  expect(planText(planned)).toMatch(point);
+  expect(planText(upgradePlan(planned, input, String))).toMatch(new RegExp(point, 'i'));
 });
 
 test.each([

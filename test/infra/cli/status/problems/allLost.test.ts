@@ -41,7 +41,7 @@ test.each<[string, StatusFacts]>([
 
 test('a terminal names the command, and shows neither terminated members nor all DNS records', () => {
   const facts = factsWith([terminated]);
-  const text = outcomeText(statusOutcome(facts, problemsOf(facts), (command) => command));
+  const text = outcomeText(statusOutcome(facts, problemsOf(facts), (...words) => words.join(' ')));
   expect(text.replaceAll(/\s+/g, ' ')).toMatch(/1\. All members lost All members are lost: .* recover --dry-run/);
   expect(text.match(/^.*i-00000001.*$/gm)).toEqual([expect.stringContaining('terminated')]);
   expect(text).not.toContain('10 A 10.0.0.1');

@@ -129,7 +129,7 @@ test.each<[Partial<UpgradeRecord>, string]>([
 test('on a terminal, each command that ends a halt is a line of its own, below its reason', () => {
   const upgrade = partly<UpgradeRecord>({ ...firstHop, current: firstHop, done: [] });
   const facts = { ...halted, upgrade, lock: partly<LockRecord>(held) };
-  const { details = [] } = statusOutcome(facts, problemsOf(facts), (command) => `npx ${command}`);
+  const { details = [] } = statusOutcome(facts, problemsOf(facts), (...words) => `npx ${words.join(' ')}`);
   const ways = details.flatMap((line, at) => (line.includes('npx upgrade') ? [[details[at - 1], line.trim()]] : []));
   expect(ways).toEqual(
     ['resume', 'roll-back', 'abandon'].map((option) => [expect.stringMatching(/^ +To /), `npx upgrade --${option}`]),

@@ -127,8 +127,13 @@ describe('for a region that does not answer', () => {
     ['a voter at home is lost too', lose(leaderless, 2), 'no member reports a quorum', ['RecoverCluster']],
     ['an agent at home is silent too', withoutAgents(leaderless, 2), 'i-00000002 may still provide one', []],
     ['the voters at home do not reach each other', leaderless, 'i-00000001, i-00000002 may still provide one', []],
-    ['its voters could be a quorum', withoutLeader(inRegions([2, 3])), 'may still take writes', []],
-    ['only the settings say so', lose(lose(inRegions([2, 3]), 1), 2), 'may still take writes', ['RecoverCluster']],
+    ['its voters could be a quorum', withoutLeader(inRegions([2, 3])), 'may still take writes', ['wait']],
+    [
+      'only the settings say so',
+      lose(lose(inRegions([2, 3]), 1), 2),
+      'may still take writes',
+      ['RecoverCluster', 'wait'],
+    ],
   ])('if %s, the text and the ways fit', (_, before, text, machines) => {
     const facts = silence(before, second);
     expect(readText(facts)).toContain(text);
@@ -166,7 +171,7 @@ describe('an agent that cannot be reached is no dead member', () => {
   test('if no agent answers, nothing is known, and no recovery is advised', () => {
     const facts = withoutAgents(healthy, 1, 2, 3);
     expect(describeService(facts).serves).toBeNull();
-    expect(listSteps(facts)).toEqual(['wait']);
+    expect(listSteps(facts)).toEqual(['wait', 'wait']);
   });
 });
 
