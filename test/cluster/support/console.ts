@@ -1,14 +1,17 @@
 /** An operator at the EC2 console: reads the status, and runs the commands of the AWS CLI that it advises. */
+
 import { AutoScaling } from '@aws-sdk/client-auto-scaling';
 import { EC2 } from '@aws-sdk/client-ec2';
 import type { StatusFacts } from '../../../infra/cli/status/facts.ts';
+import { problemsOf } from '../../../infra/cli/status/problems/findProblems.ts';
 import { readStatus } from '../../../infra/cli/status/read/readStatus.ts';
+import { warningsOf } from '../../../infra/cli/status/warnings/findWarnings.ts';
 import { clearAccountCaches } from '../../../tasks/aws/clients.ts';
 import { sdkOptions, type TestCluster } from './cluster.ts';
 import { operatorOf } from './operators.ts';
 
 /** Reads the status in this process, as a simulation needs it. */
-export function readStatusHere({ localAws, outputs }: TestCluster): Promise<StatusFacts> {
+export async function readStatusHere({ localAws, outputs }: TestCluster): Promise<StatusFacts> {
   const { accessKeyId, secretAccessKey } = operatorOf(localAws, outputs.ClusterName ?? '');
   // The SDK's clients keep their endpoint and their credentials.
   if (process.env.AWS_ACCESS_KEY_ID !== accessKeyId || process.env.AWS_ENDPOINT_URL !== localAws.endpoint)
@@ -19,12 +22,15 @@ export function readStatusHere({ localAws, outputs }: TestCluster): Promise<Stat
     AWS_ACCESS_KEY_ID: accessKeyId,
     AWS_SECRET_ACCESS_KEY: secretAccessKey,
   });
-  return readStatus(outputs);
+  const facts = await readStatus(outputs);
+  // A simulation tries their ways out.
+  (process as NodeJS.EventEmitter).emit('findings', [problemsOf(facts), warningsOf(facts)]);
+  return facts;
 }
 
 /** Returns the commands of the AWS CLI in a text, without `aws`. */
 export function listAwsCommands(text: string): readonly string[] {
-  return [...text.matchAll(/'aws ([^']+)'/g)].map(([, command = '']) => command);
+  return [...text.matchAll(/(?:run the command |^ +)aws (.+?)(?=\. |$)/gm)].map(([, command = '']) => command);
 }
 
 const toCamelCase = (words: string): string => words.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase());

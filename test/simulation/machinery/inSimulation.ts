@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import * as globals from '@jest/globals';
 import { bundled } from './node/bundle.ts';
 import { createSimulation, type Simulation } from './simulatedMachine.ts';
+import { tryWays } from './waysOut.ts';
 
 /**
  * Registers the tests of a file. A file can call it once.
@@ -17,10 +18,10 @@ export async function testInSimulation(file: string, realTimeoutMs = 900_000): P
   const simulation: Simulation = createSimulation({ seed: 1, keepTrace: process.env.TRACE !== undefined, packages });
   const { useSimulation } = simulation.load(await bundled(join(import.meta.dirname, '../..', file)));
   if (typeof useSimulation === 'function') useSimulation(simulation);
-  globals.afterAll(() => {
+  globals.afterAll(async () => {
     const { trace, violations } = simulation.watch;
     if (trace.length > 0) process.stdout.write(`${trace.join('\n')}\n`);
-    globals.expect(violations).toEqual([]);
+    globals.expect([...violations, ...(await tryWays(simulation.ways))]).toEqual([]);
   });
 }
 

@@ -3,6 +3,7 @@ import { prepareTestCluster, type TestClusterOptions } from '../../cluster/suppo
 import { newFolder } from '../../folders.ts';
 import { bundled } from './node/bundle.ts';
 import { createSimulation, type Simulation, simulatedReleases } from './simulatedMachine.ts';
+import { tryWays } from './waysOut.ts';
 
 const bundles = new Map<string, Promise<string>>();
 
@@ -31,5 +32,5 @@ export async function playOnNewMachine<Plan extends { readonly seed: number }>(
   } finally {
     if (trace.length > 0) process.stdout.write(`${[JSON.stringify(plan), ...trace].join('\n')}\n`);
   }
-  expect(violations).toEqual([]);
+  expect([...violations, ...(await tryWays(simulation.ways))]).toEqual([]);
 }

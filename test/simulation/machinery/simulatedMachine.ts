@@ -20,6 +20,7 @@ import { seeded, steadySeed } from './random.ts';
 import { enforceSecurityGroups } from './securityGroups.ts';
 import { createTimeline } from './timeline.ts';
 import { createWatch, type Watch } from './watch.ts';
+import { collectWays, type GivenWays } from './waysOut.ts';
 import { createWeather, type Weather } from './weather.ts';
 
 export interface Simulation {
@@ -30,6 +31,8 @@ export interface Simulation {
   readonly clusters: readonly Cluster[];
   /** Called after each event. */
   readonly checks: Set<() => void>;
+  /** For `tryWays`. */
+  readonly ways: GivenWays;
   /** Runs a bundle in a new simulated process. Returns what it exports. */
   load(bundle: string, env?: Readonly<Record<string, string>>): Readonly<Record<string, unknown>>;
   /** Lets time pass until the work has ended. Throws after `longestMs`, by default six hours. */
@@ -53,12 +56,14 @@ export function createSimulation({ seed, keepTrace, packages = {} }: SimulationO
   const weather = createWeather();
   const clusters: Cluster[] = [];
   const checks = new Set<() => void>();
+  const ways: GivenWays = new Map();
   const tests: Program = ({ args }) => args[0] === 'tests';
   const etcd = etcdProgram({ timeline, random, watch, weather, inGroup: () => false }, clusters);
   const [conditions, proxies] = createConditions(weather, clusters);
   const programs = [
     ...(keepTrace ? [narrated(watch)] : []),
     watchForProgrammingErrors(watch),
+    collectWays(ways),
     tests,
     proxies,
     lambda,
@@ -79,6 +84,7 @@ export function createSimulation({ seed, keepTrace, packages = {} }: SimulationO
     weather,
     clusters,
     checks,
+    ways,
     load(bundle, env) {
       const all = { ...process.env, XDG_CACHE_HOME: simulatedReleases(), ...realisticDns, ...env };
       const owner = machine.start(['tests'], { env: all as Record<string, string>, cwd: process.cwd() });
@@ -145,11 +151,15 @@ function narrateTask(
   watch.say(machine, `"${state}"${member ? ` for ${member}` : ''}: ${what}`);
 }
 
+const metricsOfFindings = ['DeadMembers', 'LateNewMembers', 'TooFewMembers', 'SurplusMembers'];
+
 function narrate(watch: Watch, who: string, line: string): void {
   if (!line.startsWith('{')) return;
   const { time, level, event, execution, state, member, outcome, ...fields } = JSON.parse(line);
   if (execution) return narrateTask(watch, { execution, state }, member, outcome);
-  if (event !== undefined && event !== 'metrics') watch.say(who, event, fields);
+  if (event === 'metrics')
+    for (const name of metricsOfFindings) fields[name] > 0 && watch.count(`metric ${name} ${fields[name]}`);
+  else if (event !== undefined) watch.say(who, event, fields);
 }
 
 let releases: string | undefined;

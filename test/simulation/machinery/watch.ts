@@ -14,6 +14,8 @@ export interface Watch {
 
 /** The result of a simulation. */
 export interface Outcome extends Pick<Watch, 'violations' | 'trace' | 'counts'> {
+  /** Those that were given, as JSON. */
+  readonly ways?: readonly string[];
   /** Virtual time. */
   readonly ranMs: number;
 }

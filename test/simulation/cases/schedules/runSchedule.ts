@@ -10,6 +10,7 @@ import { takeViolations } from '../../../strictAws.ts';
 import { bundled } from '../../machinery/node/bundle.ts';
 import { createSimulation, simulatedReleases } from '../../machinery/simulatedMachine.ts';
 import type { Outcome } from '../../machinery/watch.ts';
+import { tryWays } from '../../machinery/waysOut.ts';
 import type { play } from './play.ts';
 import { scenarios } from './scenarios.ts';
 import { fitToSchedule, type Schedule } from './schedule.ts';
@@ -34,18 +35,18 @@ export async function runSchedule(schedule: Schedule, options: RunOptions): Prom
     if (one) await prepareTestCluster(fitToSchedule(schedule, one));
 
   const simulation = createSimulation({ seed: schedule.seed, keepTrace, packages: {} });
-  const { watch, checks, machine } = simulation;
+  const { watch, checks, machine, ways } = simulation;
   const violated = new Promise<void>((resolve) =>
     checks.add(() => (watch.violations.length > 0 || signal?.aborted || machine.timeline.nowMs > untilMs) && resolve()),
   );
   const unhandled = (error: Error) => watch.violated(`a program did not handle ${error.stack}`);
   const folder = mkdtempSync(join(tmpdir(), 'schedule-'));
-  const violations = join(folder, 'violations');
+  const ofAws = join(folder, 'violations');
   process.on('uncaughtException', unhandled).on('unhandledRejection', unhandled);
   try {
     const env = {
       TMPDIR: folder,
-      LOCAL_AWS_VIOLATIONS: violations,
+      LOCAL_AWS_VIOLATIONS: ofAws,
       LOCAL_AWS_SMALL_PAGES: '',
       ...(hasInstantDns && { LOCAL_AWS_DNS_DELAY_MS: '0' }),
       ...(schedule.isSlow && { LOCAL_AWS_SLOW: 'yes', LOCAL_AWS_DNS_DELAY_MS: String(usualPropagationMs) }),
@@ -56,10 +57,12 @@ export async function runSchedule(schedule: Schedule, options: RunOptions): Prom
     watch.violated((error as Error).message);
   } finally {
     process.off('uncaughtException', unhandled).off('unhandledRejection', unhandled);
-    for (const violation of takeViolations(violations)) watch.violated(`AWS would not accept this: ${violation}`);
+    for (const violation of takeViolations(ofAws)) watch.violated(`AWS would not accept this: ${violation}`);
     rmSync(folder, { recursive: true, force: true });
   }
-  return { violations: watch.violations, trace: watch.trace, counts: watch.counts, ranMs: machine.timeline.nowMs };
+  for (const flaw of await tryWays(ways)) watch.violated(flaw);
+  const { violations, trace, counts } = watch;
+  return { violations, trace, counts, ways: [...ways.keys()], ranMs: machine.timeline.nowMs };
 }
 
 async function prepare(): Promise<string> {

@@ -43,7 +43,9 @@ export const lambda: Program = (owner) => {
     const { id, event, context, traceId } = message as Readonly<Record<string, string>>;
     owner.env._X_AMZN_TRACE_ID = traceId ?? '';
     try {
-      const payload = JSON.stringify((await handler(event, context)) ?? null);
+      const result = (await handler(event, context)) ?? null;
+      owner.events.emit('answered', event, result);
+      const payload = JSON.stringify(result);
       object.send?.({ kind: 'result', id, payload });
     } catch (error) {
       owner.events.emit('uncaught', error);
