@@ -9,7 +9,7 @@ import { type ClientHost, openClientHost } from '../../applications/clientHost.t
 import { testIf } from '../../jest/lifecycle.ts';
 import { codeLinesIn } from '../../pages.ts';
 import { countAt, etcd, loseQuorum, writeAll } from '../support/archive.ts';
-import { createdCluster, eventually, type TestCluster } from '../support/cluster.ts';
+import { createdCluster, eventually, type TestCluster, within } from '../support/cluster.ts';
 import { whyNoDiscovery } from '../support/etcdDiscovery.ts';
 import { settled } from '../support/group.ts';
 
@@ -59,5 +59,8 @@ testWithDiscovery('an operator sets up etcdctl, and frees space with it', async 
   const freeing = (await commandsOf('no-space')).filter((line) => line.startsWith('etcdctl '));
   const lines = [...(await commandsOf('set-up-etcdctl')), 'PREFIX=orders/', ...freeing];
   expect(await paste(set, `export TMPDIR=${host.folder}`, ...lines)).toContain('compacted revision');
-  expect(await paste(set, status)).toContain('No problems found.');
+  const text = await paste(set, status);
+  expect(text).toMatch(/^Found (no problem|\d+ alarms?)\b/m);
+  // The alarms of the lost quorum clear some minutes after the recovery.
+  await within(600_000, 'no alarm', async () => (await paste(set, status)).includes('No problems found.'));
 });

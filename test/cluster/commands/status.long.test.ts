@@ -2,7 +2,7 @@
 import { ResumeProcessesCommand, SuspendProcessesCommand } from '@aws-sdk/client-auto-scaling';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
-import { eventually, openTestCluster, succeeds, type TestCluster } from '../support/cluster.ts';
+import { eventually, openTestCluster, succeeds, type TestCluster, within } from '../support/cluster.ts';
 import { keepEndpoints, startCli, startCommand } from '../support/commands.ts';
 import { withGroup } from '../support/group.ts';
 import { hangEtcd } from '../support/instanceFaults.ts';
@@ -25,10 +25,12 @@ test('the command exits with 1 before the cluster is created', async () => {
 });
 
 test('the command exits with 0 for a healthy cluster and shows its state', async () => {
-  // The leader's agent creates the DNS records within seconds.
-  const stdout = await eventually('no problems', async () => {
+  // The leader's agent creates the DNS records within seconds. An alarm from before the bootstrap can take minutes to clear.
+  const stdout = await within(300_000, 'no problem and no alarm', async () => {
     const seen = await status();
-    return seen.code === 0 ? seen.stdout : Promise.reject(new Error(seen.stdout + seen.stderr));
+    return seen.code === 0 && !/^Alarm: /m.test(seen.stdout)
+      ? seen.stdout
+      : Promise.reject(new Error(seen.stdout + seen.stderr));
   });
   for (const { instanceId } of await cluster.localAws.instances()) expect(stdout).toContain(instanceId);
   expect(stdout.match(new RegExp(`${release} {2}TLS +(leader|follower) +healthy`, 'g'))).toHaveLength(3);

@@ -37,8 +37,8 @@ test('a member with a sound log takes over, and the status names the gap', async
   expect(countBackups() - backupsBefore).toBeLessThan(5);
 
   const status = await startCli(cluster, 'status').ended;
-  for (const text of ['#log-damaged', '#archive-has-gaps', 'cannot be restored. The command backups'])
-    expect(status.text).toContain(text);
+  for (const text of ['#log-damaged', '#archive-has-gaps']) expect(status.text).toContain(text);
+  expect(status.text).toMatch(/cannot be restored\n.*\n +To list the times.*\n +npx etcd-appliance backups /);
   const restored = await startCli(cluster, 'restore', '--prefix', 'key/', '--to', to).ended;
   expect(JSON.parse(restored.stdout).count).toBeGreaterThanOrEqual(count - 2);
 }, 480_000);

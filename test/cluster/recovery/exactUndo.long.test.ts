@@ -51,7 +51,7 @@ test('the undo of a range returns its keys together, and none that was erased la
   const keys = await readAll('/users/');
   expect(keys.map(({ key }) => atob(key))).toEqual(['/users/a', '/users/b', '/users/c']);
   expect(keys[0]?.mod_revision).toBe(keys[1]?.mod_revision);
-  expect(text).toContain('1 transaction');
+  expect(text).toContain('The write was one transaction.');
   expect(text).not.toContain(value);
 });
 

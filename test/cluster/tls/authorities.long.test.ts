@@ -3,6 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import { afterAll, beforeAll, expect, test } from '@jest/globals';
 import { latestPatch } from '#model/versions/minors.ts';
 import type { AuthorityStep } from '../../../tasks/certificates/tasks.ts';
+import { toFailure } from '../../../tasks/executions/decide/explainError.ts';
 import { authorityName, deployGeneration, invokeSigner, pemsIn } from '../support/authority.ts';
 import { clientIdentity } from '../support/clientIdentity.ts';
 import { openTestCluster, type TestCluster } from '../support/cluster.ts';
@@ -25,7 +26,12 @@ afterAll(() => cluster?.close());
 
 const deploy = (generation: number) => deployGeneration(cluster, size, generation, { tls: false });
 const run = (task: string, input: object) =>
-  invokeSigner(cluster, { task, input, state: 'of a test', redrives: 0, execution: holder });
+  invokeSigner(cluster, { task, input, state: 'of a test', redrives: 0, execution: holder }).catch(
+    ({ name, message }: Error) => {
+      // The message of a task's fault is JSON.
+      throw Object.assign(new Error(toFailure({ Error: name, Cause: message }).text), { name });
+    },
+  );
 const read = () => run('readAuthorities', {});
 const generations = async () =>
   (await read()).authorities.map(({ generation }: { generation: number }) => generation) as number[];

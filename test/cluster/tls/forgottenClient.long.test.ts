@@ -52,7 +52,7 @@ test('each step names the client that it would lock out, and the status those th
   await renew('shop');
   await expectLockedOut(clients, []);
   await awaitNoProblem();
-  expect((await startCli(cluster, 'status').ended).text).toMatch(/^Warning: .*unfinished.*: billing\./m);
+  expect((await startCli(cluster, 'status').ended).text).toMatch(/^Warning: .*unfinished.*: billing$/m);
   const plan = await rotate({ sign: 'now', dryRun: true });
   expect(plan.clients.withoutNewAuthority.byName).toEqual({ notRenewed: ['billing'], renewed: ['shop'] });
 

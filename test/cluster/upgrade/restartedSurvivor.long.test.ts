@@ -1,7 +1,7 @@
 /** Real etcd restarts without a quorum, and then answers nothing. The simulation's `lostQuorum` checks the time. */
 import { expect, test } from '@jest/globals';
 import { findWaysOut } from '../../../infra/cli/status/problems/haltedOperation.ts';
-import { leaveRestartedSurvivor, minuteMs, to } from '../../simulation/cases/losses/support.ts';
+import { leaveRestartedSurvivor, minuteMs, ofLostQuorum, to } from '../../simulation/cases/losses/support.ts';
 import { createCluster } from '../maintenance/maintainedCluster.ts';
 import { eventually } from '../support/cluster.ts';
 import { readStatusHere } from '../support/console.ts';
@@ -21,5 +21,5 @@ test('an upgrade halts before AWS notices two dead hosts, and the status names i
       remark?.includes(`stop the execution ${execution}`),
     ),
   );
-  expect((await cluster.ended(execution)).cause).toMatch(/no quorum.*RecoverCluster/);
+  expect((await cluster.ended(execution)).cause).toMatch(ofLostQuorum);
 });

@@ -86,7 +86,7 @@ testWithBrowser('an alarm fires in the bake time of the first member, and in tha
   await takeScreenshot(page, 'upgrade-alarm-halt-last');
   expect(text).toContain('upgrade, 3 of 3');
   expect(text).toContain(`--to ${older}`);
-  expect(status).toMatch(new RegExp(`${metricAlarm}.*downgrade to etcd ${older}`));
+  expect(status).toMatch(new RegExp(`${metricAlarm}.*\n.*#upgrade-halted\n +To downgrade to etcd ${older}`));
   expect(`${text}${status}${await page.locator('.attention').textContent()}`).not.toMatch(
     /--roll-back|rollBack|Roll back/,
   );

@@ -143,6 +143,8 @@ async function expectFullStrength(members = 3): Promise<readonly string[]> {
     for (const command of listAwsCommands(formatFinding(first ?? ''))) {
       commands.push(command);
       await runAws(cluster, command);
+      // EC2 starts no instance that is still stopping. The next status advises the start again.
+      if (command.includes('stop-instances')) break;
     }
     return first?.text ?? null;
   }, guaranteeMs - 60_000);

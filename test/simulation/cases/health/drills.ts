@@ -150,7 +150,7 @@ describe('a drill fails', () => {
     const broken = { service: 'route53', operation: 'ChangeResourceRecordSets', kind: 'error' } as const;
     const { error, cause, report } = await drillWith(broken, 'freeze');
     expect([error, missedIn(report)]).toEqual(['GuaranteeMissed', ['names']]);
-    expect(cause).toMatch(/names.*but 30 s are guaranteed.*#drill-failed/);
+    expect(cause).toMatch(/DNS records updated: .*but 30 s are guaranteed.*#drill-failed/);
   });
 
   test('if the archive gets no writes', async () => {

@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'expect';
+import { formatFinding } from '#model/reports/findings.ts';
 import { hookTimeoutMs } from '#model/rules/deadHosts.ts';
 import { problemsOf } from '../../../../infra/cli/status/problems/findProblems.ts';
 import { deployCluster } from '../../../../infra/local/start/deploy.ts';
@@ -155,7 +156,7 @@ async function followFirstAdvice(scene: Scene): Promise<string | null> {
   const problems = problemsOf(await readStatusHere(scene.cluster)).filter(
     ({ heading }) => !/^(backup|restore|bootstrap|client-certificate)/.test(heading),
   );
-  const text = problems[0]?.text ?? null;
+  const text = problems[0] === undefined ? null : formatFinding(problems[0]);
   await runCommands(
     scene,
     listAwsCommands(text ?? '').filter((command) => !command.includes('terminate-instances')),

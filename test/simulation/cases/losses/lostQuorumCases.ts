@@ -15,7 +15,7 @@ import { beforeState } from '../../../cluster/support/lambdas.ts';
 import { spread } from '../../../cluster/support/regionMembers.ts';
 import type { Simulation } from '../../machinery/simulatedMachine.ts';
 import { until } from '../schedules/waits.ts';
-import { freeze, leaveRestartedSurvivor, lose, losses, minuteMs, to } from './support.ts';
+import { freeze, leaveRestartedSurvivor, lose, losses, minuteMs, ofLostQuorum, to } from './support.ts';
 
 let simulation: Simulation;
 // biome-ignore lint/suspicious/noExportsInTest: inSimulation.ts calls it, and no test imports this file
@@ -56,7 +56,7 @@ test.each<[string, keyof typeof losses, string, object, Partial<TestClusterOptio
   const sinceMs = Date.now();
   const { cause } = await cluster.ended(execution);
   expect(Date.now() - sinceMs).toBeLessThan(2 * minuteMs);
-  expect(cause).toMatch(/no quorum.*RecoverCluster/);
+  expect(cause).toMatch(ofLostQuorum);
 
   if (loss === 'dead host') await Promise.all(lost.map((id) => lose(cluster, id)));
   await sleep(minuteMs);
@@ -92,7 +92,7 @@ test.each([
   const sinceMs = Date.now();
   const { cause } = await cluster.ended(execution);
   expect(Date.now() - sinceMs).toBeLessThan(2 * minuteMs);
-  expect(cause).toMatch(/no quorum.*RecoverCluster/);
+  expect(cause).toMatch(ofLostQuorum);
 });
 
 test.each<[string, string, object, Partial<TestClusterOptions>]>([
@@ -113,7 +113,7 @@ test.each<[string, string, object, Partial<TestClusterOptions>]>([
   const sinceMs = Date.now();
   const { cause } = await cluster.ended(execution);
   expect(Date.now() - sinceMs).toBeLessThan(2 * minuteMs);
-  expect(cause).toMatch(/no quorum.*RecoverCluster/);
+  expect(cause).toMatch(ofLostQuorum);
   expect(listAdvisedStarts(cause ?? '')[0]?.machine).toBe('RecoverCluster');
 
   await Promise.all(lost.map((id) => lose(cluster, id)));

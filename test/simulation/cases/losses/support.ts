@@ -39,6 +39,8 @@ export async function leaveRestartedSurvivor(
 
 export const lose = ({ localAws }: TestCluster, instanceId: string): Promise<void> =>
   localAws.services.ec2.lose(instanceId);
+/** The cause of an execution that has lost the quorum. */
+export const ofLostQuorum = /has no quorum.*needs a recovery, run the command etcd-appliance status/;
 export const losses = { 'dead host': freeze, 'terminated instance': lose };
 
 /** Returns the problems, the warnings and the ways out of the status. As `readStatusHere`, for one cluster in a file. */

@@ -154,7 +154,9 @@ test('a way back that fails is not repeated, and keeps the lock for the operator
   void fireAt(cluster, 'after 3 of 3').then(() =>
     beforeState(cluster.localAws, 'Upgrade member 2 of 3', () => brokenTask),
   );
-  expect(await maintain(cluster, { scheduled: true })).toMatchObject({ cause: naming('failed to take') });
+  expect(await maintain(cluster, { scheduled: true })).toMatchObject({
+    cause: naming('failed to roll back the patch'),
+  });
   await succeeds(maintain(cluster, { scheduled: true }));
   expect(await readVersions(cluster)).toEqual([old, to, to]);
   await succeeds(upgrade(cluster, { action: 'resume' }));

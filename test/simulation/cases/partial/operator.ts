@@ -10,7 +10,7 @@ import { warningsOf } from '../../../../infra/cli/status/warnings/findWarnings.t
 import { type AdvisedStart, listAdvisedStarts } from '../../../cluster/support/advisedStarts.ts';
 import { listAwsCommands, readStatusHere, runAws } from '../../../cluster/support/console.ts';
 import { stop } from '../../../cluster/support/executions.ts';
-import { clearLock } from '../../../cluster/support/record.ts';
+import { clearLock, lockOf } from '../../../cluster/support/record.ts';
 import type { Random } from '../../machinery/random.ts';
 import type { Scene } from '../schedules/scene.ts';
 import { execute } from '../schedules/waits.ts';
@@ -67,9 +67,14 @@ export async function followWays(scene: Scene, random: Random, findings: Finding
 /** Returns the advice that has no dry run. */
 function listCommands({ cluster, watch }: Scene, text: string): (() => Promise<void>)[] {
   const [, execution] = /stop the execution ([\w:-]+)/.exec(text) ?? [];
+  const advisesStop = execution !== undefined || /etcd-appliance [a-z ]+ --stop/.test(text);
+  async function stopAdvised(): Promise<void> {
+    const holder = execution ?? (await lockOf(cluster))?.holder;
+    if (holder !== undefined) await stop(cluster, holder);
+  }
   const changes = listAwsCommands(text).filter((command) => /^(ec2|autoscaling) (?!describe|get)/.test(command));
   const commands: readonly (readonly [what: string, run: () => Promise<unknown>])[] = [
-    ...(execution === undefined ? [] : [['stops the execution', () => stop(cluster, execution)] as const]),
+    ...(advisesStop ? [['stops the execution', stopAdvised] as const] : []),
     ...(text.includes('etcd-appliance unlock') ? [['frees the lock', () => clearLock(cluster)] as const] : []),
     ...changes.map((command) => [`runs aws ${command}`, () => runAws(cluster, command)] as const),
   ];

@@ -5,6 +5,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { expect, jest, test } from '@jest/globals';
 import { getObject } from '../../../../tasks/aws/objects.ts';
+import { getWays } from '../../../../tasks/recovery/decide/refusalWays.ts';
 import { readKeys } from '../../../../tasks/recovery/keys/keys.ts';
 import { currentReleases } from '../../../etcdVersions.ts';
 import { fakeOnly } from '../../../fakes/time.ts';
@@ -63,7 +64,9 @@ async function judgeUndo(moment: Moment, period: UndoPeriod, random: Random, may
   const [fromMs, toMs] = [Date.parse(period.deletedSince), Date.parse(period.deletedUntil)];
   const isHealthy = fromMs > moment.healthySinceMs && toMs < moment.atMs - 3 * guaranteeMs;
   if (result instanceof Error) {
-    const named = [...result.message.matchAll(/"(deleted\w+)": "(\S+)"/g)].map(([, field, time]) => [field, time]);
+    const named = getWays(result)
+      .flatMap(({ input }) => Object.entries(input))
+      .filter(([field]) => field in period);
     if (!mayRefuse || isHealthy || named.length === 0) return `wrong: ${result.message}`;
     const next = { ...period, ...Object.fromEntries(random.chance(0.5) ? named : named.toReversed()) };
     return `${await judgeUndo(moment, next, random, false)} after a refusal`;
