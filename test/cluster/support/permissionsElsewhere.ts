@@ -54,6 +54,10 @@ export const elsewhere: readonly { readonly of: RegExp; readonly why: string }[]
     why: 'A recovery while another operation holds the lock: test/cluster/recovery/totalLoss.long.test.ts.',
   },
   {
+    of: /^(Upgrade|Rotation|Tls)TasksRole\w* states:GetExecutionHistory /,
+    why: 'A nested execution that fails: test/simulation/cases/schedules/waits.ts checks each one, and test/simulation/cases/operations/maintenanceStops.slow.test.ts stops a hop.',
+  },
+  {
     of: /^(Upgrade|Rotation|Tls|Regions)TasksRole\w* states:DescribeExecution on \S*-Drill:\*$/,
     why: 'An operation after a stopped drill, which needs three members: test/simulation/cases/health/drills.ts.',
   },
