@@ -2,8 +2,11 @@
  * `etcd-agent`: the resident agent, and the command line that talks to it. Each verb imports its own code, so that
  * `command` and `status` load neither the agent nor the AWS SDK.
  */
+
 import { parseArgs } from 'node:util';
 import { describePause, parseMinutes, pauseMinutes } from '#model/record/pause.ts';
+import { getWays } from '#model/reports/faults.ts';
+import { formatFinding } from '#model/reports/findings.ts';
 import { describeError } from './host/errors.ts';
 import { preventExitDeadlock } from './host/exitDeadlock.ts';
 import { agentEnvironment, layoutBelow } from './host/layout.ts';
@@ -61,6 +64,8 @@ async function install(version: string): Promise<number> {
   try {
     return print(`${await installRelease(agentEnvironment(process.env), version)}\n`);
   } catch (error) {
+    // For the agent, which runs this as a child.
+    print(`${JSON.stringify({ ways: getWays(error) })}\n`);
     // A call that still waits for its answer would keep the process alive.
     process.exit(printError(`etcd-agent: ${describeError(error)}\n`, chooseExitCode(error)));
   }
@@ -144,7 +149,7 @@ function statusText(described: Description): string {
     ...interventions.pauses.map((one) => `pause     ${describePause(one)}`),
     ...interventions.withheld.map(({ does, at }) => `withheld  at ${at}, the agent would ${does}`),
     ...waits.map((wait) => `waits     ${wait.remedy}, for ${Math.round(wait.forMs / 1_000)} s: ${wait.reason}`),
-    ...problems.map(({ text, heading }) => `problem   ${text} (docs/runbook.md#${heading})`),
+    ...problems.map((one) => `problem   ${formatFinding(one)} (docs/runbook.md#${one.heading})`),
     '',
   ].join('\n');
 }

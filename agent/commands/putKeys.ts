@@ -111,7 +111,7 @@ export async function putKeys(
       return { ...summarize(planned), ...missing, written: 0, dryRun: true, ...(space && { space }), ...warned };
     if (planned.result().written === 0) return { ...summarize(planned), transactions: writer.countTransactions() };
     if (refusal !== null && !isForced) {
-      const ways = [toAmend('write as many keys as fit', { ignore: [...(options.ignore ?? []), 'space'] })];
+      const ways = [toAmend('write as many keys as fit', { ignore: ['space'] })];
       throw new Fault('PreflightFailed', `no key was written: ${refusal}`, { ways });
     }
     await writeAll().catch(stopped);

@@ -17,10 +17,12 @@ export class ChildFailed extends Error {
   override readonly name = 'ChildFailed';
   /** null: a signal ended it. */
   readonly exitCode: number | null;
+  readonly stdout: string;
 
-  constructor(message: string, exitCode: number | null) {
+  constructor(message: string, exitCode: number | null, stdout: string) {
     super(message);
     this.exitCode = exitCode;
+    this.stdout = stdout;
   }
 }
 
@@ -73,7 +75,7 @@ function runBundle(bundle: string, args: readonly string[], input: string, optio
     child.once('close', (code, signal) => {
       const message = forwardStacks(stderr);
       if (code === 0) resolve(stdout);
-      else reject(new ChildFailed(message || `${args[0]} failed: ${signal ?? `exit ${code}`}`, code));
+      else reject(new ChildFailed(message || `${args[0]} failed: ${signal ?? `exit ${code}`}`, code, stdout));
     });
   });
 }

@@ -17,8 +17,10 @@ export function chooseExitCode(error: unknown): number {
 }
 
 function rethrowAsFault(error: unknown): never {
-  const exitCode = error instanceof ChildFailed ? error.exitCode : null;
-  if (exitCode === exitCodes.unavailable) throw new Fault('ReleaseUnavailable', describeError(error));
+  if (!(error instanceof ChildFailed)) throw error;
+  const { exitCode, stdout } = error;
+  if (exitCode === exitCodes.unavailable)
+    throw new Fault('ReleaseUnavailable', error.message, JSON.parse(stdout || '{}'));
   throw exitCode === exitCodes.passing ? new Fault('AwsUnavailable', describeError(error)) : error;
 }
 

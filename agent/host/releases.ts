@@ -1,11 +1,13 @@
 /** Downloads etcd releases, verifies their SHA-256, and unpacks them. */
+
 import { existsSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { canFailurePass } from '#model/reports/failedCalls.ts';
 import { Fault } from '#model/reports/faults.ts';
-import { describeMissingRelease } from '#model/versions/missingReleases.ts';
+import { joinFindings } from '#model/reports/findings.ts';
+import { reportMissingReleases } from '#model/versions/missingReleases.ts';
 import { officialUrl } from '#model/versions/releases.ts';
 import { isSupported } from '#model/versions/versions.ts';
 import { ownArch, useOfficialArchive } from '../clients/officialReleases.ts';
@@ -91,7 +93,10 @@ export function createReleases(folder: string, bucket: string, download: Downloa
     );
     if (missing === null) return officialUrl(version, ownArch);
     if (isBucketUnread) throw new Fault('AwsUnavailable', `${stored} could not be read: ${bucketProblem}`);
-    throw new Fault('ReleaseUnavailable', `${stored}: ${bucketProblem}; ${describeMissingRelease(missing)}`);
+    throw new Fault(
+      'ReleaseUnavailable',
+      joinFindings([`${stored}: ${bucketProblem}`, reportMissingReleases([missing], bucket)]),
+    );
   }
 
   return {

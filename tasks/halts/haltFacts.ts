@@ -4,7 +4,7 @@ import type { LockRecord } from '#model/record/record.ts';
 import { Fault, type FaultName } from '#model/reports/faults.ts';
 import type { WayOut } from '#model/reports/wayOut.ts';
 import { toStart } from '#model/reports/wayOut.ts';
-import { buildResumeInput, buildWait, type HaltFacts } from '../advice/decide/wayOut.ts';
+import { buildResumeInput, buildWait, type HaltFacts, omitFields } from '../advice/decide/wayOut.ts';
 import { describeSilence } from '../advice/decide/waysWithoutRegion.ts';
 import { readTrustedGenerations } from '../aws/authorityRecord.ts';
 import { readGroups } from '../aws/group.ts';
@@ -74,14 +74,20 @@ export async function explainSwitchOff(failure: Failure): Promise<Failure> {
   return toFailure({ Error: 'ClusterSwitchedOff' satisfies FaultName, Cause: switchedOffText });
 }
 
-/** After a halt, other fields belong to the input that resumes an upgrade. No other operation can take any. */
+/** After a halt, other fields belong to the input that resumes an upgrade, or to a new plan of a recovery. */
 export function amendResumption(failure: Failure, lock: LockRecord | null | undefined): Failure {
   const ways = failure.ways?.flatMap((way) => {
     if (way.kind !== 'amend') return way;
+    if (lock?.purpose === 'RecoverCluster') return toPlanRecovery(way);
     if (lock?.purpose !== 'RollingUpgrade') return [];
     return toStart(way.goal, 'RollingUpgrade', { ...buildResumeInput(lock), ...way.input });
   });
   return { ...failure, ...(ways && { ways }) };
+}
+
+function toPlanRecovery({ goal, input, asks }: WayOut): WayOut {
+  const way = toStart(goal, 'RecoverCluster', { ...omitFields(input, 'confirm'), dryRun: true }, asks);
+  return { ...way, remark: 'Read which writes it loses, and then run it without the dry run', isFinal: true };
 }
 
 /** Returns undefined if the facts cannot be read. */

@@ -1,5 +1,6 @@
 /** Keeps the release of this member installed. etcd runs on without its file, but could not be started again. */
 
+import { getWays } from '#model/reports/faults.ts';
 import { describeError } from '../../host/errors.ts';
 import type { AgentContext } from '../runtime/context.ts';
 
@@ -20,7 +21,13 @@ export async function keepReleaseInstalled({
   } catch (error) {
     const text = `the files of etcd ${version} are missing on ${identity.instanceId}, so its member cannot restart: ${describeError(error)}`;
     reports.set('own release', [
-      { text, heading: 'release-unavailable', member: identity.instanceId, cause: describeError(error) },
+      {
+        text,
+        heading: 'release-unavailable',
+        member: identity.instanceId,
+        cause: describeError(error),
+        ways: getWays(error),
+      },
     ]);
   }
 }

@@ -253,6 +253,8 @@ export class Fault extends Error {
   }
 }
 
+export const getWays = (error: unknown): readonly WayOut[] => (error instanceof Fault && error.facts.ways) || [];
+
 /** Returns the sentence for the console. One without a code is from 2.0, and is complete already. */
 export function formatFault({ text, code, ways }: FaultFacts & { readonly text: string }): string {
   const runbook = code === undefined ? '' : ` (runbook: docs/runbook.md#${getHeading(code)})`;

@@ -22,12 +22,13 @@ export interface Problem extends Finding {
 /** Run Command cuts a reply after 24,000 characters, and tasks and commands then cannot read any of it. */
 const mostProblemBytes = 9_000;
 const mostOfOneKind = 3;
+const mostCauseBytes = 100;
 
 /** Returns the problems so that they fit into an agent's reply. Each heading and code stays, since programs read them. */
 export function limitProblems(problems: readonly Problem[]): readonly Problem[] {
   if (measureJsonBytes(problems) <= mostProblemBytes) return problems;
   const kinds = Map.groupBy(problems, ({ heading, code }) => `${heading} ${code}`);
-  const kept = [...kinds.values()].flatMap(summarizeKind);
+  const kept = [...kinds.values()].flatMap(summarizeKind).map(shortenCause);
   const textBytes = mostProblemBytes - measureJsonBytes(kept.map((problem) => ({ ...problem, text: '' })));
   return kept.map((problem) => ({ ...problem, text: shortenText(problem.text, textBytes / kept.length) }));
 }
@@ -37,4 +38,8 @@ function summarizeKind(problems: readonly Problem[]): readonly Problem[] {
   if (firstOmitted === undefined) return problems;
   const text = `further problems of this kind are not listed: ${problems.length - mostOfOneKind}`;
   return [...problems.slice(0, mostOfOneKind), { ...firstOmitted, text }];
+}
+
+function shortenCause(problem: Problem): Problem {
+  return problem.cause === undefined ? problem : { ...problem, cause: shortenText(problem.cause, mostCauseBytes) };
 }

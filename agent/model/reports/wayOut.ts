@@ -29,7 +29,7 @@ export interface WayOut {
   readonly input: Readonly<Record<string, unknown>>;
   /** Further fields of the input, whose values the operator chooses, each with a placeholder such as `TIME`. */
   readonly asks?: Readonly<Record<string, string>>;
-  /** Of `amend`: the fields that the request must lose. */
+  /** Of `amend`: the fields that the request must lose. A list in `input` is added to that of any other field. */
   readonly omits?: readonly string[];
   /** The words of a command line. The first is the program, such as `etcd-appliance` or `aws`. */
   readonly command?: readonly string[];
@@ -62,6 +62,15 @@ export function toRun(goal: string, ...command: readonly string[]): WayOut {
   return { kind: 'run', machine: null, input: {}, goal, command };
 }
 
+/** Returns the input of a request after a way of the kind `amend`, without the fields that it asks for. */
+export function amendInput(request: WayOut['input'], { input, asks = {}, omits = [] }: WayOut): WayOut['input'] {
+  const kept = Object.entries(request).filter(([field]) => !omits.includes(field) && !(field in asks));
+  const amended: Record<string, unknown> = Object.fromEntries(kept);
+  for (const [field, value] of Object.entries(input))
+    amended[field] = Array.isArray(value) ? [...new Set([amended[field] ?? [], value].flat())] : value;
+  return amended;
+}
+
 /** Returns the command line of a way out without a machine, apart from `amend`. */
 export function getCommand({ kind, command }: WayOut): readonly string[] {
   return command ?? [ownProgram, kind === 'wait' ? 'status' : 'unlock'];
@@ -84,7 +93,8 @@ export function formatWays(ways: readonly WayOut[], canRedrive = false): string 
 const quoteWord = (word: string): string => (word.includes(' ') ? `'${word.replaceAll("'", "'\\''")}'` : word);
 
 function describeAction(way: WayOut): string {
-  const { kind, machine, input, asks, omits = [] } = way;
+  const { kind, machine, input, asks } = way;
+  const omits = way.omits?.filter((field) => !(field in input)) ?? [];
   if (machine !== null) return `start ${machine} with ${formatInput(input, asks)}`;
   if (kind !== 'amend') return `run the command ${getCommand(way).map(quoteWord).join(' ')}`;
   const added = Object.keys({ ...input, ...asks }).length === 0 ? [] : [`add ${formatInput(input, asks)} to`];

@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { LockRecord } from '#model/record/record.ts';
-import { getCommand, ownProgram, toRun, type WayOut } from '#model/reports/wayOut.ts';
+import { amendInput, getCommand, ownProgram, toRun, type WayOut } from '#model/reports/wayOut.ts';
 import { omitFields } from '../../../tasks/advice/decide/wayOut.ts';
 import { getMachineName } from '../../../tasks/executions/decide/executionNames.ts';
 import { wrapped } from '../shared/form.ts';
@@ -54,13 +54,13 @@ export function listCommandWords(way: WayOut, origin: Origin = {}): readonly str
 function listAmendedWords(way: WayOut, own: OperationName, { input = {}, typed = {} }: Origin): readonly string[] {
   const { machine, options }: Operation = operations[own];
   // An implied consent is only for the state that was requested.
-  const kept = omitFields(input, ...(way.omits ?? []), ...(own === 'recover' ? listImplied(own, input) : []));
+  const kept = omitFields(input, ...(own === 'recover' ? listImplied(own, input) : []));
   const changed = { ...way.input, ...way.asks };
-  const amended: Record<string, unknown> = { ...kept, ...changed };
+  const amended: Record<string, unknown> = { ...amendInput(kept, way), ...way.asks };
   // The input has `true` or a URL for the file. Beside --watch, the file of `restore --snapshot` is that of --out.
   const isSnapshotFile = amended.snapshot === true;
   if (isSnapshotFile) amended.snapshot = typed.snapshot ?? typed.out ?? 'FILE';
-  else if (kept.snapshot && !('snapshot' in changed)) amended.snapshot = typed.snapshot ?? kept.snapshot;
+  else if (amended.snapshot && !('snapshot' in changed)) amended.snapshot = typed.snapshot ?? amended.snapshot;
   // Without --yes: the operator has not seen the plan of the changed request.
   const others = [...Object.keys(options).filter((one) => options[one]?.field === undefined), 'json']
     .filter((option) => typed[option] && option !== 'resume' && !(option === 'out' && isSnapshotFile))

@@ -1,5 +1,5 @@
 /** Decides what the page offers for a way out. Pure. */
-import { getCommand, type MachineName, ownProgram, type WayOut } from '#model/reports/wayOut.ts';
+import { amendInput, getCommand, type MachineName, ownProgram, type WayOut } from '#model/reports/wayOut.ts';
 import { omitFields } from '../../../tasks/advice/decide/wayOut.ts';
 import { parentField } from '../../../tasks/input/machineInput.ts';
 import { shellWords } from '../../cli/shared/text.ts';
@@ -17,12 +17,11 @@ interface Form extends Required<Pick<WayOut, 'input' | 'asks'>> {
 
 /** Returns a form to open, or a command line to copy; null for `amend` without its request. */
 export function decideWayAction(way: WayOut, cluster: Located, origin?: Origin): Form | { command: string } | null {
-  const { kind, machine, input, asks = {}, omits = [] } = way;
+  const { kind, machine, input, asks = {} } = way;
   if (machine !== null) return { machine, input: omitFields(input, ...Object.keys(asks)), asks };
   if (kind !== 'amend') return { command: addressCommand(getCommand(way), cluster) };
   if (origin === undefined) return null;
-  const kept = omitFields(parseFields(origin.input ?? '{}'), parentField, ...omits);
-  const amended = { ...kept, ...input };
+  const amended = amendInput(omitFields(parseFields(origin.input ?? '{}'), parentField), way);
   return decideWayAction(
     { ...way, machine: shortName(origin.stateMachineArn) as MachineName, input: amended },
     cluster,

@@ -92,10 +92,14 @@ export function listWaysFromSwitchOff(seen: SeenCluster, afterwards: readonly Wa
 
 /** Returns a way for each region. Only the group of a single region has all members as its min size. */
 function listScaleUps({ group: { name = 'GROUP' }, regions, intended }: SeenCluster): readonly WayOut[] {
-  const known = (typeof regions === 'object' ? regions : intended?.slice(0, 1))?.filter(({ members }) => members > 0);
+  // After a region was given up, the settings no longer have the size of the others.
+  const isSingle = regions === undefined && (intended?.length ?? 1) === 1;
+  const known = (typeof regions === 'object' ? regions : isSingle ? intended : undefined)?.filter(
+    ({ members }) => members > 0,
+  );
   return (known?.length ? known : [{ region: 'REGION', members: 'MEMBERS' }]).map(({ region, members }) => {
     const command = buildCapacityCommand(name, region, members);
-    if (regions !== undefined) return buildWait(`scale up the cluster in ${region}`, command);
+    if (!isSingle) return buildWait(`scale up the cluster in ${region}`, command);
     return buildWait('scale up the cluster', [...command, '--min-size', String(members)]);
   });
 }

@@ -2,7 +2,7 @@
 
 import { listDifferingMembers } from '#model/data/memberData.ts';
 import type { LogEndRecord } from '#model/record/recoveryRecord.ts';
-import { Fault } from '#model/reports/faults.ts';
+import { Fault, getWays } from '#model/reports/faults.ts';
 import { createAuthReader } from '../../../agent/host/authParts.ts';
 import { describeError, fallBackTo } from '../../../agent/host/errors.ts';
 import { readCertifiedClients, readHasRevocations } from '../../aws/authorityRecord.ts';
@@ -16,7 +16,7 @@ import { readLockFacts } from '../../lock/lockHolder.ts';
 import type { RecordedAuth } from '../decide/authPlan.ts';
 import type { PhaseFacts } from '../decide/recoveryPhase.ts';
 import { listAdoptionObstacles, type RecoveryFacts } from '../decide/recoveryPlan.ts';
-import { getWays, refuseRecovery } from '../decide/refusalWays.ts';
+import { refuseRecovery } from '../decide/refusalWays.ts';
 import { decideServing, type Serving } from '../decide/serving.ts';
 import { readCopies } from './copies.ts';
 import { findForeignMembers, findInstances } from './findInstances.ts';

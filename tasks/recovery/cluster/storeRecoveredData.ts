@@ -296,9 +296,15 @@ async function chooseLastEntry({ until }: RecoveringRecord, state: ChosenState):
 
 function createNoDataError(notLoaded: readonly string[]): Fault {
   if (notLoaded.length === 0)
-    return new Fault('PreflightFailed', 'there is no data to restore', { ways: [toRestoreFile] });
+    return new Fault('PreflightFailed', 'there is no data to restore', {
+      code: 'recovery-halted',
+      ways: [toRestoreFile],
+    });
   const ways = [toRestoreEarlier(), toRestoreFile];
-  return new Fault('PreflightFailed', `etcd could not load any data (${notLoaded.join(', ')})`, { ways });
+  return new Fault('PreflightFailed', `etcd could not load any data (${notLoaded.join(', ')})`, {
+    code: 'recovery-halted',
+    ways,
+  });
 }
 
 function reuseStartData(data: StoredData): StoredData {

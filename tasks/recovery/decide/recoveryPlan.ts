@@ -215,21 +215,10 @@ function describeSilentInstance(
   if (report?.description && !lacksVolume) return [];
   const silent = state === 'running' ? `its agent does not answer: ${report?.problem}` : `it is ${state}`;
   const problem = lacksVolume ? 'its data volume cannot be read' : silent;
-  const ec2 = (goal: string, command: string, ...options: string[]) =>
-    toRun(goal, 'aws', 'ec2', command, '--region', region, ...options);
+  // One command, so that the instance stays if its volumes were not saved.
+  const script = `aws ec2 create-snapshots --region ${region} --instance-specification InstanceId=${instanceId} && aws ec2 terminate-instances --region ${region} --instance-ids ${instanceId}`;
   const ways = [
-    ec2(
-      `save the volumes of ${instanceId}, if you cannot repair or start it`,
-      'create-snapshots',
-      '--instance-specification',
-      `InstanceId=${instanceId}`,
-    ),
-    ec2(
-      `terminate ${instanceId}, only after its volumes are saved`,
-      'terminate-instances',
-      '--instance-ids',
-      instanceId,
-    ),
+    toRun(`save the volumes of ${instanceId} and terminate it, if you cannot repair or start it`, 'sh', '-c', script),
   ];
   return [{ text: `${instanceId} may hold newer data, and ${problem}. Repair or start it`, member: instanceId, ways }];
 }

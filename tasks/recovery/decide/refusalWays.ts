@@ -2,7 +2,7 @@
  * The ways out that several refusals share. The code that reads the archive does not know its caller's input, so each
  * task fits the ways out of its faults to its own request. Pure.
  */
-import { Fault } from '#model/reports/faults.ts';
+import { Fault, getWays } from '#model/reports/faults.ts';
 import { joinFindings, type Wording } from '#model/reports/findings.ts';
 import { toAmend, toStart, type WayOut } from '#model/reports/wayOut.ts';
 
@@ -31,8 +31,6 @@ export const toRestoreFile: WayOut = {
   remark: 'Read the plan, and then run it without the dry run',
   isFinal: true,
 };
-
-export const getWays = (error: unknown): readonly WayOut[] => (error instanceof Fault && error.facts.ways) || [];
 
 /** Returns a handler for `catch` that throws a fault again, with each way out changed. */
 export function rethrowFitted(fit: (way: WayOut) => WayOut): (error: Error) => never {

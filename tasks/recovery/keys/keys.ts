@@ -121,7 +121,10 @@ async function awaitHealthyMember(
   }
   const omits = (['put', 'dryRun', 'onlyMissing', 'withLeases'] as const).filter((field) => request[field]);
   const ignore = request.ignore?.includes('space') && { ignore: request.ignore.filter((check) => check !== 'space') };
-  const ways = [toRun('see why', ownProgram, 'status'), toAmend('only read the keys', { ...ignore }, { omits })];
+  const ways = [
+    toRun('see why', ownProgram, 'status'),
+    toAmend('only read the keys', { ...ignore }, { omits: ignore ? [...omits, 'ignore'] : omits }),
+  ];
   throw new Fault('PreflightFailed', 'no member accepts writes', { ways });
 }
 

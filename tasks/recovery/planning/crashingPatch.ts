@@ -1,6 +1,7 @@
 /** Keeps a recovery from starting the new cluster with a patch release on which the old members crash. */
 
 import type { RecoveringRecord } from '#model/record/recoveryRecord.ts';
+import { getWays } from '#model/reports/faults.ts';
 import type { Finding } from '#model/reports/findings.ts';
 import { describeError, logIfProgrammingError } from '../../../agent/host/errors.ts';
 import { readItem } from '../../aws/record.ts';
@@ -8,7 +9,6 @@ import { requireObtainable } from '../../steps/storeRelease.ts';
 import { listPatches } from '../../upgrade/decide/revival.ts';
 import { crashesOn } from '../../upgrade/decide/rollback.ts';
 import type { ClusterFacts } from '../cluster/readCluster.ts';
-import { getWays } from '../decide/refusalWays.ts';
 
 type CrashingPatch = RecoveringRecord['crashingPatch'];
 

@@ -1,7 +1,7 @@
 /** Restores the requested data in this function: the members that still serve are stopped only if it takes a write. */
 
 import type { RestorePoint } from '#model/record/recoveryRecord.ts';
-import { Fault } from '#model/reports/faults.ts';
+import { Fault, getWays } from '#model/reports/faults.ts';
 import { clusterTransport } from '#model/security/transport.ts';
 import { compareVersions } from '#model/versions/versions.ts';
 import { describeError } from '../../../agent/host/errors.ts';
@@ -16,7 +16,7 @@ import type { ClusterFacts } from '../cluster/readCluster.ts';
 import { findFitRefusal } from '../decide/dataFit.ts';
 import type { ResolvedRequest } from '../decide/recoveryPhase.ts';
 import { describeRestorePoint, holdsData, type RecoveryFacts } from '../decide/recoveryPlan.ts';
-import { getWays, toIgnore } from '../decide/refusalWays.ts';
+import { toIgnore } from '../decide/refusalWays.ts';
 import { type ImportedSnapshot, importSnapshot } from '../restoring/importSnapshot.ts';
 import { testState } from '../restoring/restored.ts';
 import { FunctionTooSmall } from '../restoring/workspace.ts';

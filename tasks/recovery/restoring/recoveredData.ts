@@ -150,6 +150,7 @@ export function convertCopyToStoredData({
 }: StoredMemberData): StoredData {
   if (etcdVersion === null)
     throw new Fault('PreflightFailed', `the etcd release that wrote the data of ${member} is unknown`, {
+      code: 'recovery-halted',
       member,
       ways: [toRestoreEarlier(), toRestoreFile],
     });

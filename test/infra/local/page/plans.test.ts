@@ -76,6 +76,11 @@ describe('a way out', () => {
     expect(decideWayAction(amend, {})).toBeNull();
   });
 
+  test('keeps the checks that its request has overridden', () => {
+    const action = decideWayAction(toAmend('go', { ignore: ['b'] }), {}, { ...origin, input: '{"ignore": ["a"]}' });
+    expect(action).toMatchObject({ input: { ignore: ['a', 'b'] } });
+  });
+
   test.each([
     [toRun('go', ownProgram, 'runbook', 'no-space'), ['npx', 'etcd-appliance', 'runbook', 'no-space']],
     [buildUnlock('go'), ['npx', 'etcd-appliance', 'unlock', '--data', folder]],

@@ -266,8 +266,7 @@ describe('a recovery', () => {
       expect.stringMatching(/^Not possible yet: old-1 is an unmanaged member, which this cluster cannot stop/),
     ]);
     expect(listStepWays({ ...planned, loss, request: { ...request, stopped: ['old-0'] } })).toMatchObject([
-      { command: expect.arrayContaining(['create-snapshots', 'InstanceId=i-1']) },
-      { command: expect.arrayContaining(['terminate-instances', 'i-1']) },
+      { command: ['sh', '-c', expect.stringMatching(/create-snapshots .*=i-1 && .*terminate-instances .* i-1$/)] },
       { kind: 'amend', input: { stopped: ['old-0', 'old-1'] } },
       { kind: 'amend', input: { confirm: 'orders' } },
     ]);
