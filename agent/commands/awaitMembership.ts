@@ -1,6 +1,7 @@
 /** Waits for membership changes of other instances. Polls this member's own list, which costs etcd no consensus. */
 
 import { Fault } from '#model/reports/faults.ts';
+import { ownProgram, toRun } from '#model/reports/wayOut.ts';
 import { judge } from '../duties/runtime/view/observe.ts';
 import { poll } from '../host/poll.ts';
 import type { Commands, NewMember } from '../protocol.ts';
@@ -57,7 +58,9 @@ export function awaitMemberGone(
   // It compares the members' data before it leaves.
   const withinMs = context.withDataMs(timeoutMs);
   const failure = (why: string) =>
-    new Fault('MemberNotGone', `the member ${name} did not leave within ${withinMs / 1000} s: ${why}`);
+    new Fault('MemberNotGone', `the member ${name} did not leave within ${Math.round(withinMs / 1000)} s: ${why}`, {
+      ways: [toRun('see what its removal waits for, instead of removing it by hand', ownProgram, 'status')],
+    });
   return poll({ everyMs: pollMs, withinMs, sinceMs: context.receivedAtMs }, attempt, failure);
 }
 

@@ -276,7 +276,9 @@ function createFencing(state: string) {
 
 function toOutcome(error: unknown, member: string): Extract<CommandOutcome, { status: 'failed' }> {
   const fault =
-    error instanceof Fault ? error : new Fault('CommandFailed', `the agent failed: ${describeError(error)}`);
+    error instanceof Fault
+      ? error
+      : new Fault('CommandFailed', `the agent of ${member} failed: ${describeError(error)}`);
   const cause = shortenText(fault.message, mostCauseBytes);
   return { status: 'failed', fault: fault.name, cause, facts: { member, ...fault.facts } };
 }

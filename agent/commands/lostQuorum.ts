@@ -21,5 +21,8 @@ export async function findLostQuorum(
   const view = await readClusterView();
   // A sole member has no leader while it restarts.
   if (view.state !== null || !view.leaderless || view.alone) return null;
-  return new Fault('MemberNotHealthy', `${instanceId} has reached no member with a leader for a minute`);
+  return new Fault(
+    'MemberNotHealthy',
+    `${instanceId} has reached no member with a leader for a minute: the quorum is lost, or this instance is partitioned`,
+  );
 }

@@ -40,7 +40,7 @@ export async function checkV2Store(context: CommandContext): Promise<Commands['c
   if (etcdutl === null)
     throw new Fault(
       'ReleaseUnavailable',
-      `the archive of etcd ${version} on ${identity.instanceId} does not contain etcdutl, which the check for keys of the v2 API needs`,
+      `the tarball of etcd ${version} that ${identity.instanceId} has installed does not contain etcdutl, which the check for keys of the v2 API needs. Upload the official one to the bucket, and replace the instance, which keeps what it has installed`,
     );
   let output = '';
   for (let attempt = 0; attempt < tries; attempt++) {
@@ -85,7 +85,7 @@ export async function deleteV2Keys(context: CommandContext): Promise<Commands['d
   if (keys === null)
     throw new Fault(
       'CommandFailed',
-      `etcd on ${identity.instanceId} does not serve the v2 API: its keys were not deleted`,
+      `etcd on ${identity.instanceId} does not serve the v2 API, so its keys were not deleted. Change no flag: a resumed upgrade plans again`,
     );
   const all = [...new Set([...keys, ...hiddenKeys, ...hiddenKeysInSnapshot(layout.dataDir)])];
   for (let at = 0; at < all.length; at += deletionsAtOnce)

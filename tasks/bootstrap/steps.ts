@@ -159,7 +159,7 @@ export const writeBootstrapRecord: Handler<'writeBootstrapRecord'> = async ({
   if (kept === null || (kept.members.length === 0 && !kept.adopted)) {
     throw new Fault(
       'RecordConflict',
-      `the bootstrap record of cluster ${cluster} ${kept === null ? 'does not exist' : 'has no members'}`,
+      `the item bootstrap of cluster ${cluster} in the DynamoDB table ${kept === null ? 'does not exist' : 'has no members'}. Find out what else writes to the table`,
     );
   }
   // Also if an earlier attempt of this task wrote the record and then failed.
@@ -191,7 +191,7 @@ export const markCreated: Handler<'markCreated'> = async ({ execution, membershi
   if (createdAt === undefined) {
     throw new Fault(
       'RecordConflict',
-      `the bootstrap record of cluster ${environment('CLUSTER')} does not exist, although its members are running`,
+      `the item bootstrap of cluster ${environment('CLUSTER')} in the DynamoDB table does not exist, although its members are running`,
     );
   }
   // Not earlier: if CloudFormation rolls back the creation, it must be able to delete the table.

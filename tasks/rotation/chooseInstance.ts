@@ -61,7 +61,11 @@ export const handler: Handler<'chooseInstance'> = async (input) => {
   const { step, old, observer } = next;
   const remaining = new Set([old, ...groups.flatMap((group) => listRemainingInstances(next.record, group))]).size;
   const number = next.record.replaced.length + 1;
-  await noteStep(input, { position: `instance ${number} of ${number + remaining - 1}`, instanceId: old });
+  await noteStep(input, {
+    position: `instance ${number} of ${number + remaining - 1}`,
+    unit: 'instance',
+    instanceId: old,
+  });
   return { step, old, observer, known: next.record.current?.known ?? [], remaining, number };
 };
 

@@ -56,7 +56,12 @@ export async function chooseNextMember(
   const next =
     early && (await hasSameInstances(input, early)) ? early : await queryAndChoose(input, change, allowsRepairs);
   const [following] = next.later;
-  const step = { position: describePosition(next), instanceId: next.member, ...(following && { next: following }) };
+  const step = {
+    position: describePosition(next),
+    unit: 'member' as const,
+    instanceId: next.member,
+    ...(following && { next: following }),
+  };
   await noteStep(input, next.step === 'done' ? null : step);
   return next;
 }

@@ -36,7 +36,7 @@ export function createDrills(basics: AgentBasics, environment: AgentEnvironment)
     if (readCaused(fencingToken) === null) return;
     throw new Fault(
       'DrillInterrupted',
-      `the agent of ${identity.instanceId} has restarted while it caused the failure`,
+      `the agent of ${identity.instanceId} has restarted while it injected the failure, which may have happened`,
     );
   }
 

@@ -38,7 +38,7 @@ export function afterLastCheck(
     return taken.busy === null ? taken.result : taken.busy;
   }
   const refusal = (reason: string) =>
-    new Fault('UnsafeToStop', `the drill has caused no failure on ${identity.instanceId}: ${reason}`);
+    new Fault('UnsafeToStop', `the drill stopped before its failure on ${identity.instanceId}: ${reason}`);
   return poll(drillPatience, attempt, refusal);
 }
 

@@ -42,7 +42,7 @@ export function startWatch(
   return poll(
     drillPatience,
     () => beginSampling(input, context, aws).catch(describeError),
-    (reason) => new Fault('UnsafeToStop', `the drill has caused no failure, because it cannot measure: ${reason}`),
+    (reason) => new Fault('UnsafeToStop', `the drill stopped before its failure, because it cannot measure: ${reason}`),
   );
 }
 

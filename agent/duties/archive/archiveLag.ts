@@ -127,7 +127,10 @@ export function createArchiveLag(
       return [{ text: `it is not known which writes the archive lacks: ${whyStalled}`, heading: 'archive-late' }];
     if (known === null || (behindMs() ?? 0) < lateMs) return [];
     const why =
-      whyStalled ?? (getArchiverCoverage() === null ? 'its WAL has no backup yet' : 'the upload of the WAL is behind');
+      whyStalled ??
+      (getArchiverCoverage() === null
+        ? 'its WAL has no backup yet'
+        : 'the upload of the WAL works, but lags behind the writes');
     const text = `the archive of the cluster lacks the writes since ${new Date(known.untilMs).toISOString()}: ${why}`;
     return [{ text, heading: 'archive-late' }];
   }

@@ -173,7 +173,7 @@ async function endOldWatches(
   const release = chooseRaisingRelease(version) ?? version;
   await install(release);
   const etcdutl = findInstalled(layout.releases).tool(release, 'etcdutl');
-  if (etcdutl === null) throw new Error(`the archive of etcd ${release} does not contain etcdutl`);
+  if (etcdutl === null) throw new Error(`the tarball of etcd ${release} does not contain etcdutl`);
   await raiseRevisions(etcdutl, { ...member, clusterToken: randomBytes(8).toString('hex') }, raised);
 }
 

@@ -106,7 +106,7 @@ export function createDataFence(parts: Parts, readRegions: ReadRegions): DataFen
     if (!wasHeld) held.set({ clusterId, memberId, hasServed: !isNew });
     heldSinceMs ??= clock.awsMs();
     const list = voters.length === 1 ? 'no other voter' : `only ${voters.length} voters`;
-    const text = `etcd does not run on ${identity.instanceId}: its data lists ${list}, and would form another cluster, as after a restore by hand. The data is kept, and can have writes that no other member has, so terminate no instance`;
+    const text = `etcd does not run on ${identity.instanceId}: its data lists ${list}, and would form another cluster, as after a restore by hand. The data is kept, and can have writes that no other member has, so terminate no instance. If the other members still have their data, start them`;
     const ways = [toStart('restore a snapshot file', 'RecoverCluster', {}, { snapshot: 'FILE' })];
     reports.set('another cluster', [{ text, heading: 'data-of-another-cluster', member: identity.instanceId, ways }]);
     return true;

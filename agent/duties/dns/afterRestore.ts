@@ -9,7 +9,7 @@ export async function readTakeoverObstacle(address: string): Promise<string | nu
   try {
     const { client } = await connectToRunningEtcd(address, timeoutMs);
     const isCorrupt = (await client.alarms()).some(({ alarm }) => alarm === 'CORRUPT');
-    return isCorrupt ? 'this cluster does not take over the names while etcd has the alarm CORRUPT' : null;
+    return isCorrupt ? 'this cluster does not take over the DNS records while etcd has the alarm CORRUPT' : null;
   } catch (error) {
     return `this cluster takes over the DNS records once the alarms of etcd can be read: ${describeError(error)}`;
   }

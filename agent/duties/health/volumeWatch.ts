@@ -144,6 +144,6 @@ async function readReasonToWait(context: AgentContext, need?: 'fresh'): Promise<
 /** Reports a root volume on which the agent cannot record commands or install releases. */
 export function watchRootVolume({ identity, layout, reports }: AgentContext): void {
   const isFull = (freeBytes(layout.state) ?? leastOnRoot) < leastOnRoot;
-  const text = `the root volume of ${identity.instanceId} has less than ${formatMebibytes(leastOnRoot)} free, so operations can fail there: delete files, or terminate the instance`;
+  const text = `the root volume of ${identity.instanceId} has less than ${formatMebibytes(leastOnRoot)} free, so operations can fail there: delete files outside ${layout.state}, or terminate the instance`;
   reports.set('root volume', isFull ? [{ text, heading: 'root-volume-full', member: identity.instanceId }] : []);
 }

@@ -73,8 +73,8 @@ function describeOtherReplacement(
   other: { readonly name: string; readonly at: string } | null,
   instanceId: string,
 ): string {
-  const which = other === null ? 'another member was' : `${other.name} was at ${other.at}`;
-  return `one member a day is replaced automatically, and ${which}; terminate ${instanceId} to replace it now`;
+  const which = other === null ? 'another member was replaced' : `${other.name} was replaced at ${other.at}`;
+  return `one member a day is replaced automatically, and ${which}. Look for a common cause, such as disk errors, and then terminate ${instanceId} to replace it now`;
 }
 
 /** @returns why the member cannot be removed now, or the state of the cluster */

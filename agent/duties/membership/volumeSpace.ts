@@ -33,7 +33,7 @@ export function createVolumeSpace(
       return;
     }
     const blocked = blocksDefragmentation ? ', and cannot be defragmented' : '';
-    const text = `the data volume of ${identity.instanceId} is nearly full: etcd needs ${formatMebibytes(needed)} free there${blocked}; enlarge the volume${describeKeptCopy(copies)}`;
+    const text = `the data volume of ${identity.instanceId} is nearly full: etcd needs ${formatMebibytes(needed)} free there${blocked}; enlarge the volume and its file system, and raise dataVolumeGiB for new instances${describeKeptCopy(copies)}`;
     reports.set('room', [{ text, heading: 'data-volume-full', member: identity.instanceId }]);
   }
 

@@ -111,6 +111,8 @@ export interface MembershipTurn {
 export interface OperationStep {
   /** Such as `member 2 of 3`. */
   readonly position: string;
+  /** Whether the step restarts a member or replaces an instance. Absent in other steps, and in a lock of 2.0. */
+  readonly unit?: 'member' | 'instance';
   /** Empty in a region change until Auto Scaling has launched the instance, and while all members restart. */
   readonly instanceId: string;
   /** Only in a region change: where the instance is, and what it does. */

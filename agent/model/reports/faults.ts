@@ -7,211 +7,123 @@ import type { WayOut } from '#model/reports/wayOut.ts';
 import { type Code, getHeading } from './codes.ts';
 import { formatFinding, toFinding, type Wording } from './findings.ts';
 
-/** How a state machine handles a fault: retry, or stop and report. */
-export type Disposition = 'retry' | 'halt';
-
 export interface FaultEntry {
   /** A clause for the operator: the summary of a halt, and the text of a fault that has none. */
   readonly meaning: string;
-  readonly disposition: Disposition;
   /** Unless the fault has a more exact one. */
   readonly code: Code;
 }
 
 const table = {
-  InvalidInput: {
-    meaning: 'a request has a field that is missing, unknown or malformed',
-    disposition: 'halt',
-    code: 'invalid-input',
-  },
+  InvalidInput: { meaning: 'a request has a field that is missing, unknown or malformed', code: 'invalid-input' },
   InstancesNotInService: {
     meaning: 'the Auto Scaling group did not bring enough instances into service in time',
-    disposition: 'halt',
     code: 'instances-not-in-service',
   },
   InstanceNotReachable: {
     meaning: 'Systems Manager cannot reach the agent of an instance (yet)',
-    disposition: 'retry',
     code: 'instance-not-reachable',
   },
   AwsUnavailable: {
     meaning: 'a service of AWS failed, throttled a call, or was busy with an earlier change',
-    disposition: 'retry',
     code: 'unexpected-errors',
   },
   CommandFailed: {
     meaning: 'the agent did not receive the command, or failed while it ran it',
-    disposition: 'halt',
     code: 'command-failed',
   },
-  MemberNotHealthy: {
-    meaning: 'a member did not become healthy before its deadline',
-    disposition: 'halt',
-    code: 'member-not-healthy',
-  },
+  MemberNotHealthy: { meaning: 'a member did not become healthy before its deadline', code: 'member-not-healthy' },
   TimeIsUp: {
     meaning: 'the time in the input `until` passed before all members were upgraded',
-    disposition: 'halt',
     code: 'upgrade-halted',
   },
   ApplicationAlarm: {
     meaning: 'an alarm in the setting `upgradeAlarms` fired during an upgrade',
-    disposition: 'halt',
     code: 'application-alarm',
   },
   AlarmNotReadable: {
     meaning: 'an alarm of the application is missing or could not be read',
-    disposition: 'halt',
     code: 'application-alarm',
   },
-  MaintenanceStopped: {
-    meaning: 'an operator or an alarm stopped a step of Maintenance',
-    disposition: 'halt',
-    code: 'maintenance-pending',
-  },
+  MaintenanceStopped: { meaning: 'an operator or an alarm stopped a step of Maintenance', code: 'maintenance-pending' },
   PreflightFailed: {
-    meaning: 'the cluster or its group is not in the state that the operation needs',
-    disposition: 'halt',
+    meaning: 'the cluster or its Auto Scaling group is not in the state that the operation needs',
     code: 'preflight-failed',
   },
   RegionsTooFar: {
     meaning: 'two regions do not reach each other, or a round trip between them takes too long',
-    disposition: 'halt',
     code: 'regions-too-far',
   },
-  InstanceLost: {
-    meaning: 'an instance was lost or replaced during the operation',
-    disposition: 'halt',
-    code: 'instance-lost',
-  },
-  ClusterSwitchedOff: {
-    meaning: 'the cluster was switched off during the operation',
-    disposition: 'halt',
-    code: 'cluster-dormant',
-  },
-  NoNewMember: {
-    meaning: 'no new member joined the cluster before the deadline',
-    disposition: 'halt',
-    code: 'no-new-member',
-  },
+  InstanceLost: { meaning: 'an instance was lost or replaced during the operation', code: 'instance-lost' },
+  ClusterSwitchedOff: { meaning: 'the cluster was scaled to zero during the operation', code: 'cluster-dormant' },
+  NoNewMember: { meaning: 'no new member joined the cluster before the deadline', code: 'no-new-member' },
   MemberNotGone: {
     meaning: 'a member whose instance is being terminated did not leave the cluster before the deadline',
-    disposition: 'halt',
     code: 'member-not-gone',
   },
-  AdoptionStalled: {
-    meaning: 'a step of AdoptCluster did not succeed before its deadline',
-    disposition: 'halt',
-    code: 'adoption-halted',
-  },
+  AdoptionStalled: { meaning: 'a step of AdoptCluster did not succeed before its deadline', code: 'adoption-halted' },
   UpgradeNotPossible: {
     meaning: 'etcd does not allow this upgrade, or not from the state that the cluster is in',
-    disposition: 'halt',
     code: 'upgrade-not-possible',
   },
   UnsafeToStop: {
     meaning: 'a member was not stopped, as the others would have had no quorum or were not all healthy',
-    disposition: 'halt',
     code: 'unsafe-to-stop',
   },
   CertificatesNotIssued: {
     meaning: 'the certificate signer returned no matching certificates',
-    disposition: 'halt',
     code: 'certificates-not-issued',
   },
-  MemberNotUpgraded: {
-    meaning: 'a member did not become healthy with its new release',
-    disposition: 'halt',
-    code: 'member-not-upgraded',
-  },
+  MemberNotUpgraded: { meaning: 'a member did not become healthy with its new release', code: 'member-not-upgraded' },
   ClusterVersionNotReached: {
     meaning: 'the members do not report the cluster version or the storage version of the hop',
-    disposition: 'halt',
     code: 'cluster-version-not-reached',
   },
-  RaftSnapshotNotTaken: {
-    meaning: 'a member did not take a raft snapshot',
-    disposition: 'halt',
-    code: 'raft-snapshot-not-taken',
-  },
-  BackupFailed: {
-    meaning: 'a backup could not be made, so nothing irreversible was changed',
-    disposition: 'halt',
-    code: 'backup-failed',
-  },
+  RaftSnapshotNotTaken: { meaning: 'a member did not take a raft snapshot', code: 'raft-snapshot-not-taken' },
+  BackupFailed: { meaning: 'a backup could not be made, so nothing irreversible was changed', code: 'backup-failed' },
   RestoreTestFailed: {
     meaning: 'the newest state in the archive could not be restored, or it differs from the data of the members',
-    disposition: 'halt',
     code: 'restore-test-failed',
   },
   CopyIncomplete: {
     meaning: 'the copy in another region lacks objects that the archive had an hour ago, or two clusters share it',
-    disposition: 'halt',
     code: 'copy-incomplete',
   },
   GuaranteeMissed: {
     meaning: 'the cluster did not repair the failure of a drill within the guaranteed times',
-    disposition: 'halt',
     code: 'drill-failed',
   },
   DrillInterrupted: {
     meaning: 'a second member or an agent failed during a drill, which therefore proves nothing',
-    disposition: 'halt',
     code: 'drill-failed',
   },
-  V2ApiInUse: {
-    meaning: 'a client may still use the v2 API, which the upgrade would turn off',
-    disposition: 'halt',
-    code: 'v2-api-in-use',
-  },
-  V2StoreNotEmpty: {
-    meaning: 'etcd 3.6 does not start while keys of the v2 API exist',
-    disposition: 'halt',
-    code: 'v2-store-not-empty',
-  },
+  V2ApiInUse: { meaning: 'a client may still use the v2 API, which the upgrade would turn off', code: 'v2-api-in-use' },
+  V2StoreNotEmpty: { meaning: 'etcd 3.6 does not start while keys of the v2 API exist', code: 'v2-store-not-empty' },
   MemberCrashLooping: {
     meaning: 'etcd on this member exits repeatedly soon after it was started',
-    disposition: 'halt',
     code: 'member-crash-looping',
   },
   MembersDisagree: {
     meaning: 'the members do not report one cluster with the same member list and version',
-    disposition: 'halt',
     code: 'members-disagree',
   },
   BootstrapMemberMissing: {
     meaning: 'so many of the first instances were lost that the others are no quorum',
-    disposition: 'halt',
     code: 'bootstrap-member-missing',
   },
-  RecordConflict: {
-    meaning: 'another writer changed the cluster record, and its content differs',
-    disposition: 'halt',
-    code: 'record-conflict',
-  },
-  Redriven: {
-    meaning: 'a redriven execution cannot continue with its old plan',
-    disposition: 'halt',
-    code: 'redrive-refused',
-  },
-  LockHeld: {
-    meaning: 'another operation holds the lock of this cluster',
-    disposition: 'halt',
-    code: 'lock-held',
-  },
+  RecordConflict: { meaning: 'another writer changed the item in the DynamoDB table', code: 'record-conflict' },
+  Redriven: { meaning: 'a redriven execution cannot continue with its old plan', code: 'redrive-refused' },
+  LockHeld: { meaning: 'another operation holds the lock of this cluster', code: 'lock-held' },
   StaleToken: {
     meaning: 'a command carries a fencing token older than one this agent has already seen',
-    disposition: 'halt',
     code: 'stale-token',
   },
   ReleaseNotReachable: {
     meaning: 'the etcd project did not answer, or the download of a release stalled',
-    disposition: 'retry',
     code: 'release-unavailable',
   },
   ReleaseUnavailable: {
     meaning: 'an etcd release could not be fetched, or its SHA-256 is not the expected one',
-    disposition: 'halt',
     code: 'release-unavailable',
   },
 } as const satisfies Record<string, FaultEntry>;

@@ -13,8 +13,6 @@ export interface Problem extends Finding {
   readonly since?: string;
   /** The status merges the problems of several members, unless this, their heading or their code differs. */
   readonly cause?: string | undefined;
-  /** Of a merged problem, beside `member`. */
-  readonly otherMembers?: readonly string[];
   /** Whether some clients may be spared the effect of its code. */
   readonly isPartial?: boolean;
 }

@@ -5,6 +5,7 @@ import type { LockRecord } from '#model/record/record.ts';
 import { amendInput, getCommand, ownProgram, toRun, type WayOut } from '#model/reports/wayOut.ts';
 import { omitFields } from '../../../tasks/advice/decide/wayOut.ts';
 import { getMachineName } from '../../../tasks/executions/decide/executionNames.ts';
+import { isExecution } from '../executions/names.ts';
 import { wrapped } from '../shared/form.ts';
 import { shellWords } from '../shared/text.ts';
 import { type Input, type Operation, type OperationName, operations } from './table.ts';
@@ -34,6 +35,7 @@ export function listWayLines(ways: readonly WayOut[], typed: Typed, origin?: Ori
 export function formatCommand(way: WayOut, typed: Typed, origin?: Origin): string {
   const words = listCommandWords(way, origin);
   const [program, first = '', second, ...others] = words;
+  if (program === 'aws') return typed(program, ...words.slice(1));
   if (program !== ownProgram) return shellWords(words);
   // These commands take no cluster.
   if (first === 'runbook' || first === 'list') return `npx ${shellWords(words)}`;
@@ -76,7 +78,8 @@ export function toStop(execution: string, isNamed = false): WayOut {
   return toRun(`stop ${machine} ${name}`, ownProgram, ...words);
 }
 
-export function toStopHolder(goal: string, { purpose = '' }: LockRecord): WayOut {
+export function toStopHolder(goal: string, { holder = '', purpose = '' }: LockRecord): WayOut {
+  if (!isExecution(holder)) return toRun(goal, ownProgram, 'unlock');
   return toRun(goal, ownProgram, ...commandOf(purpose, {}).split(' '), '--stop');
 }
 

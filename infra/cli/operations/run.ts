@@ -61,7 +61,7 @@ export async function createFlow(
     async run(agreed) {
       const to = relative && agreed && { to: (agreed.output as RecoveryPlan).to };
       // The result does not repeat what the plan says, so an execution without the question shows its own plan.
-      const showsPlan = view.plan !== undefined && agreed === null && input.dryRun !== true;
+      const showsPlan = view.plan !== undefined && agreed === null && input.dryRun !== true && input.scheduled !== true;
       const result = await execute({ ...request, input: { ...input, ...to } }, outputs, showsPlan ? showPlan : null);
       if (result.status !== 'SUCCEEDED') return endInFailure(request, result, outputs);
       const ending = { json: result, outcome: await describeSuccess(result), ways: waysIn(result) };

@@ -1,13 +1,14 @@
 /** `--stop`: stops the running execution of an operation, waits for its end, and shows the ways out. */
 
 import { paginateListExecutions, SFNClient, StopExecutionCommand } from '@aws-sdk/client-sfn';
-import { toStart, type WayOut } from '#model/reports/wayOut.ts';
+import { ownProgram, toRun, toStart, type WayOut } from '#model/reports/wayOut.ts';
 import { pollUntil } from '../../../agent/host/poll.ts';
 import { hasEnded, readEnd, readStart } from '../../../tasks/aws/executions.ts';
 import { listed } from '../../../tasks/aws/pages.ts';
 import { readItem } from '../../../tasks/aws/record.ts';
 import { getMachineName } from '../../../tasks/executions/decide/executionNames.ts';
 import { parentField } from '../../../tasks/input/machineInput.ts';
+import { readStop } from '../../../tasks/maintenance/stops.ts';
 import { isExecution } from '../executions/names.ts';
 import { listNested } from '../executions/nested.ts';
 import { arnOf, findExecution } from '../executions/start.ts';
@@ -39,16 +40,25 @@ export async function stopOperation(request: Request, outputs: Outputs): Promise
   const typed = typedFor(request);
   const { stopped, ways = [], isRefused, details = [], result } = await stop(request, outputs);
   // The execution can also have halted by itself, or have left the lock to a nested one.
-  const holder = (await readItem('lock').catch(() => null))?.holder;
+  const lock = await readItem('lock').catch(() => undefined);
+  const holder = lock?.holder;
   const lockKept = holder !== undefined && (await hasEnded(holder)) && (await keepsLock(holder));
   const halt = lockKept ? await readHaltWays({ execution: holder, outputs }) : { ways: [] };
   if (request.json) {
     const waysOut = [...halt.ways, ...ways].map((way) => ({ ...way, command: formatCommand(way, typed, halt) }));
-    print(jsonText({ cluster: output(outputs, 'ClusterName'), stopped, lockKept, waysOut }));
+    print(
+      jsonText({
+        cluster: output(outputs, 'ClusterName'),
+        stopped,
+        lockKept: lock === undefined ? null : lockKept,
+        waysOut,
+      }),
+    );
   }
   const lines = paragraphs(details, listWayLines(ways, typed), waysOutLines(listWayLines(halt.ways, typed, halt)));
-  const lock = lockKept ? ' The halted operation holds the lock until you continue.' : '';
-  show(request, outcomeText({ details: lines, result: `${result}${lock}` }));
+  const unread = lock === undefined ? ' The lock could not be read, and may still be held.' : '';
+  const ofLock = lockKept ? ' The halted operation holds the lock until you continue.' : unread;
+  show(request, outcomeText({ details: lines, result: `${result}${ofLock}` }));
   return isRefused ? 1 : 0;
 }
 
@@ -74,7 +84,11 @@ async function stop(request: Request, outputs: Outputs): Promise<Stopped> {
   const ofHolder = isOwnHolder ? await stopWithNested(states, holder) : [];
   if (ofHolder.length > 0) return { stopped: ofHolder, result: `Stopped: a nested execution of ${nameOf(holder)}.` };
   const ways = [...(isHolderRunning ? [toStop(holder)] : []), ...running.map((one) => toStop(one, true))];
-  return { stopped: [], ways, result: `Nothing to do: '${name}' is not running.` };
+  // Between its steps, Maintenance holds no lock.
+  const ofMaintenance = ['upgrade', 'rotate instances'].includes(name)
+    ? [toRun('stop the maintenance, if it runs', ownProgram, 'maintain', '--stop')]
+    : [];
+  return { stopped: [], ways: [...ways, ...ofMaintenance], result: `Nothing to do: '${name}' is not running.` };
 }
 
 async function stopOne(states: SFNClient, execution: string): Promise<Stopped> {
@@ -92,6 +106,8 @@ async function stopOne(states: SFNClient, execution: string): Promise<Stopped> {
   if (maintenance === undefined) return ending;
   // It releases the lock of its rotation, so the ways out are known only after its end.
   await awaitEnd(maintenance);
+  // The stop of a mere check does not stop the windows.
+  if ((await readStop(false).catch(() => null)) === null) return ending;
   const details = wrapped('', 'Maintenance has ended, and the maintenance windows stay stopped.');
   return { ...ending, details, ways: [toStart('let the maintenance windows work again', 'Maintenance')] };
 }

@@ -33,7 +33,7 @@ export async function stopAndStart(cluster: Cluster): Promise<string> {
   });
   const intact = await expectIntact(cluster);
   await expectKeys(cluster, last, 'unchanged');
-  return `Auto Scaling kept the ${ids.length} stopped instances, which served until their successors had joined; ${intact}`;
+  return `Auto Scaling kept the ${ids.length} stopped instances, which served until their replacements had joined; ${intact}`;
 }
 
 async function inEachRegion(

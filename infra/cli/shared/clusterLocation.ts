@@ -80,6 +80,11 @@ export function locationArguments(location: ClusterLocation): readonly string[] 
 
 /** Returns a command for the same cluster, to paste into a shell. */
 export function commandFor(location: ClusterLocation, command: string, ...options: readonly string[]): string {
+  // Without the variable that `npm start` prints, the shell refuses the command, which would otherwise reach AWS.
+  if (command === 'aws' && 'data' in location)
+    return `aws --endpoint-url "\${AWS_ENDPOINT_URL:?}" ${shellWords(options)}`;
+  if (command === 'aws' && 'stack' in location)
+    return shellWords([command, ...options, ...(location.profile ? ['--profile', location.profile] : [])]);
   // `status` can ask another region of the cluster.
   const of = 'stack' in location && options.includes('--region') ? { ...location, region: null } : location;
   return `${commandLine(command)} ${shellWords([...locationArguments(of), ...options])}`.trimEnd();

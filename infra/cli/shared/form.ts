@@ -98,7 +98,7 @@ const mostColumns = 120;
  * Without a terminal, the text stays one line, which a search in a log finds.
  */
 export function wrapped(prefix: string, text: string): readonly string[] {
-  if (!(process.stdout.isTTY || process.stderr.isTTY) || hasCommand.test(text)) return [`${prefix}${text}`];
+  if (!process.stdout.isTTY || hasCommand.test(text)) return [`${prefix}${text}`];
   const columns = Math.min(mostColumns, process.stdout.columns || process.stderr.columns || mostColumns);
   const lines: string[] = [];
   for (const word of text.split(' ')) {

@@ -74,12 +74,16 @@ function withSilentHome(judged: RegionStatus): RegionStatus {
   return { ...judged, ok: false, problems: [...judged.problems, { text, heading: homeSilentHeading }] };
 }
 
+/** Scripts rely on it that the command of a wait changes nothing. */
+function withHarmlessCommand<Way extends { readonly command: string }>(way: Way, typed: Typed): Way {
+  const command = typed('status');
+  return { ...way, command, ...(way.command !== command && { firstCommand: way.command }) };
+}
+
 async function status(of: ClusterLocation, outputs: Outputs, { json, verbose }: Format): Promise<number> {
   const { unlikelyPrefixes = [], ...facts } = await (await import('./read/readStatus.ts')).readStatus(outputs);
   for (const warning of unlikelyPrefixes) say(`Warning: ${warning}`);
-  // A way out can name another region.
-  const typed: Typed = (...words) =>
-    commandFor('stack' in of && words.includes('--region') ? { ...of, region: null } : of, ...words);
+  const typed: Typed = (...words) => commandFor(of, ...words);
   const problems = problemsOf(facts);
   const ok = problems.length === 0;
   if (!json)
@@ -90,7 +94,9 @@ async function status(of: ClusterLocation, outputs: Outputs, { json, verbose }: 
     ok,
     problems: problems.map((problem) => ({ ...problem, code: problem.heading, ways: withCommands(problem.ways) })),
     warnings: warningsOf(facts).map((warning) => ({ ...warning, ways: withCommands(warning.ways) })),
-    waysOut: withCommands(findWaysOut(facts)),
+    waysOut: withCommands(findWaysOut(facts)).map((way) =>
+      way.kind === 'wait' ? withHarmlessCommand(way, typed) : way,
+    ),
     verdict: verdictOf(facts, problems),
     ...describeService(facts),
     brokenLinks: listBrokenLinks(facts.group.instances),

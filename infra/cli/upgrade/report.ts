@@ -1,7 +1,7 @@
 /** Creates the report of an upgrade, as printed by `--json`. Pure. */
 
 import { getHeading } from '#model/reports/codes.ts';
-import type { FaultFacts } from '#model/reports/faults.ts';
+import { type FaultFacts, faults, isFaultName } from '#model/reports/faults.ts';
 import type { Hop, UpgradePlan } from '../../../tasks/upgrade/tasks.ts';
 import type { Ended } from '../executions/follow.ts';
 import { describeEnd } from '../operations/failure.ts';
@@ -79,7 +79,9 @@ export function reportOf(execution: string, progress: Progress, ended: Ended, to
 }
 
 function failureOf(progress: Progress, ended: Ended, lockKept: boolean): Failure {
-  const { status, error = status, code, ways, finding, member = null } = ended;
+  const { status, error = status, ways, finding, member = null } = ended;
+  // An execution of 2.0 has no code.
+  const { code = isFaultName(error) ? faults[error].code : undefined } = ended;
   return {
     error,
     ...(code && { code }),

@@ -126,5 +126,5 @@ function findWhatHappened(failure: Failure, lock: HaltContext['lock']): WhatHapp
 /** A lost heartbeat names no member. It is that of the member itself, unless another member watches its replacement. */
 function nameSilentAgent(member: string | undefined, step: OperationStep | undefined): string {
   if (member !== undefined) return member === step?.instanceId ? 'its agent' : `the agent of ${member}`;
-  return step?.position.startsWith('member') ? 'its agent' : 'an agent';
+  return step?.unit === 'member' ? 'its agent' : 'an agent';
 }

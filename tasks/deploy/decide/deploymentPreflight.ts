@@ -78,7 +78,7 @@ export function judgeDeployment(facts: DeploymentFacts): Choice | { readonly ref
   if (ofSharedVpc !== null) refused.push(ofSharedVpc);
   if (vpcLacks.length > 0)
     refused.push(
-      `clients in the VPC could not resolve the names of the cluster: enable its attribute${vpcLacks.length === 1 ? '' : 's'} ${vpcLacks.join(' and ')} (VPC console: Edit VPC settings)`,
+      `clients in the VPC could not resolve the DNS records of the cluster: enable its attribute${vpcLacks.length === 1 ? '' : 's'} ${vpcLacks.join(' and ')} (VPC console: Edit VPC settings)`,
     );
   const choice = choose(facts);
   refused.push(...lackingForVpc(facts, 'refused' in choice ? [] : choice.zones));

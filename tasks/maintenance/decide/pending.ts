@@ -95,7 +95,7 @@ function ofPatch(facts: MaintenanceFacts): Finding[] {
 function ofSupport({ versions, newerMinors }: MaintenanceFacts): Finding[] {
   const minor = parseMinor(versions?.[0] ?? null);
   if (minor === null || newerMinors < 2) return [];
-  const text = `the support of etcd ${minor} ${newerMinors > 2 ? 'has ended' : 'is ending'}: the etcd project maintains its two newest minors`;
+  const text = `the support of etcd ${minor} ${newerMinors > 2 ? 'has ended' : 'is ending'}: the etcd project maintains its two newest minors. The maintenance installs only patch releases, so start an upgrade yourself`;
   return [{ kind: 'support', subject: minor, text, overdue: newerMinors > 2 }];
 }
 

@@ -296,10 +296,14 @@ async function chooseLastEntry({ until }: RecoveringRecord, state: ChosenState):
 
 function createNoDataError(notLoaded: readonly string[]): Fault {
   if (notLoaded.length === 0)
-    return new Fault('PreflightFailed', 'there is no data to restore', {
-      code: 'recovery-halted',
-      ways: [toRestoreFile],
-    });
+    return new Fault(
+      'PreflightFailed',
+      'there is no data to restore, and the recovery has already stopped etcd on all members',
+      {
+        code: 'recovery-halted',
+        ways: [toRestoreFile],
+      },
+    );
   const ways = [toRestoreEarlier(), toRestoreFile];
   return new Fault('PreflightFailed', `etcd could not load any data (${notLoaded.join(', ')})`, {
     code: 'recovery-halted',

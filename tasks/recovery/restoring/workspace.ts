@@ -54,7 +54,7 @@ export async function withWorkspace<Result>(use: (workspace: Workspace) => Promi
   async function tool(version: string, name: Tool): Promise<string> {
     await releases.install(version);
     const path = releases.tool(version, name);
-    if (path === null) throw new Fault('ReleaseUnavailable', `the archive of etcd ${version} does not contain ${name}`);
+    if (path === null) throw new Fault('ReleaseUnavailable', `the tarball of etcd ${version} does not contain ${name}`);
     return path;
   }
   await using folder = temporaryAt(await mkdtemp(join(tmpdir(), folderPrefix)));

@@ -5,6 +5,7 @@ import type { Damage } from '#model/record/recoveryRecord.ts';
 import { Fault, getWays } from '#model/reports/faults.ts';
 import type { Wording } from '#model/reports/findings.ts';
 import { joinFindings } from '#model/reports/findings.ts';
+import { toStart } from '#model/reports/wayOut.ts';
 import { stepTimeoutMs } from '#model/rules/deadlines.ts';
 import { createEtcdClient } from '../../../agent/clients/etcd/etcdClient.ts';
 import { describeError } from '../../../agent/host/errors.ts';
@@ -75,7 +76,9 @@ async function testArchive(
   const archived = await findState(checkpoint?.at ?? null, { damaged });
   const newest = checkpoint === null ? archived : await findState(null, { damaged });
   if (archived === null || newest === null)
-    throw new Fault('RestoreTestFailed', `the archive of cluster ${environment('CLUSTER')} has no backup yet`);
+    throw new Fault('RestoreTestFailed', `the archive of cluster ${environment('CLUSTER')} has no backup yet`, {
+      ways: [toStart('make one now', 'TestRestore', { backup: true })],
+    });
   const damagedBackups = [...newest.skipped, ...archived.skipped].filter(({ isDamaged }) => isDamaged);
   const distinct = [...new Map(damagedBackups.map((backup) => [backup.key, backup])).values()];
   const damage = distinct.length === 0 ? [] : [`the archive has a damaged backup: ${describeDamage(distinct)}`];

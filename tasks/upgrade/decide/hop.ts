@@ -80,4 +80,5 @@ export function selectChanged({ hops, order }: Pick<UpgradePlan, 'hops' | 'order
 }
 
 /** A free lock resumes AZRebalance, which can terminate the last member of the old release. */
-export const rebalancingWarning = 'a rebalancing of Auto Scaling can then finish the hop';
+export const rebalancingWarning =
+  'Auto Scaling can then finish the hop, if its rebalancing of the zones replaces instances';

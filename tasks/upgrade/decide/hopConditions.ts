@@ -88,6 +88,6 @@ function listUnknownConditions({ surveys }: UpgradeFacts, into: Minor): readonly
   const serves = toReports(surveys).some(({ description }) => description?.health.verdict === 'healthy');
   const isUnknown = serves && surveys.every(({ survey }) => survey?.authEnabled == null);
   return (authOff ?? leastPatchWithAuth) && isUnknown
-    ? ['no member has answered whether etcd authentication is enabled']
+    ? ['no member has answered whether etcd authentication is enabled, which this hop does not allow']
     : [];
 }

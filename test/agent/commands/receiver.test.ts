@@ -66,7 +66,7 @@ test('an unexpected error is delivered as a fault, also if the ledger cannot be 
   expect(await outcome()).toEqual({
     status: 'failed',
     fault: 'CommandFailed',
-    cause: 'the agent failed: no memory',
+    cause: 'the agent of i-1 failed: no memory',
     facts: { code: 'command-failed', member: 'i-1' },
   });
 });

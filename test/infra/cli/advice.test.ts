@@ -67,7 +67,7 @@ test.each([
   ['etcd-appliance rotate ca --stop', 'npx etcd-appliance rotate ca --data night --stop'],
   ['etcd-appliance status', 'npx etcd-appliance status --data night'],
   ['etcd-appliance runbook paused', 'npx etcd-appliance runbook paused'],
-  ['aws ec2 start-instances', 'aws ec2 start-instances'],
+  ['aws ec2 start-instances', `aws --endpoint-url "\${AWS_ENDPOINT_URL:?}" ec2 start-instances`],
 ])('%s is printed as %s', (line, printed) =>
   expect(formatCommand(toRun('go on', ...line.split(' ')), typed)).toBe(printed),
 );

@@ -141,6 +141,7 @@ test('a stopped drill does not count as a halt', async () => {
 test('after a step of Maintenance, it waits for Maintenance, and names the command that enables the windows', async () => {
   const parent = add('Maintenance', 'window', {}, { status: 'FAILED', lags: 1 });
   const step = add('RollingUpgrade', 'maintenance-1', { [parentField]: parent });
+  await record({ 'maintenance-runs': { working: [], stop: { at: '2026-01-01T00:00:00.000Z', what: 'stopped' } } });
   const { text } = await run('upgrade --stop');
   expect([stops, executions.get(parent)?.lags]).toEqual([[step], -1]);
   expect(text).toMatch(/windows stay stopped.* npx etcd-appliance maintain /);

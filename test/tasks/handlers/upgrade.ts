@@ -272,6 +272,7 @@ export function upgradeTests(): void {
     expect(step.summary).toMatch(new RegExp(`${member}.*3\\.5\\.36.*member 2 of 3.*Done: i-3\\. Next: ${later[0]}`));
     expect(await stored('lock')).toHaveProperty('step', {
       position: 'member 2 of 3',
+      unit: 'member' as const,
       instanceId: member,
       next: later[0],
     });

@@ -30,7 +30,8 @@ import { describeAlarmsOn, summarizeAlarms } from './alarms.ts';
 
 const notKnown = 'not known';
 
-const withoutLocation: Typed = (command, ...options) => `${commandLine(command)} ${shellWords(options)}`.trimEnd();
+const withoutLocation: Typed = (command, ...options) =>
+  `${command === 'aws' ? command : commandLine(command)} ${shellWords(options)}`.trimEnd();
 
 export function statusText(facts: StatusFacts, problems: readonly Problem[], typed = withoutLocation): string {
   const { group } = facts;

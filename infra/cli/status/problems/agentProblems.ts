@@ -47,6 +47,6 @@ export function mergeProblems(problems: readonly Problem[]): Problem[] {
     const [first] = same.toSorted((a, b) => (a.since ?? '').localeCompare(b.since ?? '')) as [Problem];
     const otherMembers = same.flatMap(({ member }) => (member === first.member ? [] : (member ?? [])));
     if (otherMembers.length === 0) return first;
-    return { ...first, text: `${first.text}. Also affected: ${otherMembers.join(', ')}`, otherMembers };
+    return { ...first, text: `${first.text}. Also affected: ${otherMembers.join(', ')}` };
   });
 }

@@ -2,6 +2,7 @@
 
 import { type DormantRecord, isDormant } from '#model/record/dormant.ts';
 import type { Heading } from '#model/reports/codes.ts';
+import { joinFindings } from '#model/reports/findings.ts';
 import { phaseText, verdictText } from '#model/reports/phase.ts';
 import type { Problem } from '#model/reports/problems.ts';
 import { listHealthReasons } from '#model/reports/reasons.ts';
@@ -13,9 +14,9 @@ import { listWaysFromUncheckedData } from '../../../../tasks/advice/decide/waysT
 import { assessCluster, waitsToJoin } from '../../../../tasks/cluster/decide/clusterPicture.ts';
 import { describeLost } from '../../../../tasks/cluster/decide/fullStrength.ts';
 import { unknownState } from '../../../../tasks/cluster/decide/instanceFacts.ts';
-import { type InstanceFacts, isUnread, type StatusFacts } from '../facts.ts';
+import { type GroupFacts, type InstanceFacts, isUnread, type StatusFacts } from '../facts.ts';
 import { awaitsAdoption, ofAdoption } from './adoption.ts';
-import { mergeProblems, reportedBy, withRestoreTest } from './agentProblems.ts';
+import { reportedBy, withRestoreTest } from './agentProblems.ts';
 import { ofBlindLeader } from './blindness.ts';
 import { findLinkProblems, withoutCutOffMembers } from './brokenLinks.ts';
 import {
@@ -73,8 +74,7 @@ function symptomsOf(facts: StatusFacts, assessment: Assessment): readonly Sympto
   const reported = [...unread, ...fromAgents];
   const adoption = ofAdoption(facts);
   // No instance is a member, so nothing else can be checked.
-  if (awaitsAdoption(facts))
-    return [...adoption, ...reported, ...mergeProblems(facts.group.instances.flatMap(notReached)), ...ofLock(facts)];
+  if (awaitsAdoption(facts)) return [...adoption, ...reported, ...notReached(facts.group), ...ofLock(facts)];
   const connected = withoutCutOffMembers(facts.group);
   return [
     ...adoption,
@@ -88,7 +88,7 @@ function symptomsOf(facts: StatusFacts, assessment: Assessment): readonly Sympto
     ...(operating(facts) && facts.lock?.purpose === 'RecoverCluster' ? [] : findHostProblems(facts, assessment)),
     ...ofSickMembers(connected),
     ...ofCluster(facts, assessment),
-    ...mergeProblems(facts.group.instances.flatMap(notReached)),
+    ...notReached(facts.group),
     ...connected.instances.flatMap(ofInstance),
     ...ofDatabases(descriptions),
     ...ofGroup(facts),
@@ -234,9 +234,11 @@ function isInService(lifecycleState: string): boolean {
   return lifecycleState === 'InService' || lifecycleState === unknownState;
 }
 
-function notReached({ instanceId, lifecycleState, agent, unreachable }: InstanceFacts): Problem[] {
-  if (!isInService(lifecycleState) || agent !== null) return [];
-  return [{ member: instanceId, text: `${instanceId}: ${unreachable}`, heading: 'instance-not-reachable' }];
+function notReached({ instances }: GroupFacts): Problem[] {
+  const reasons = instances
+    .filter(({ lifecycleState, agent }) => isInService(lifecycleState) && agent === null)
+    .map(({ instanceId, unreachable }) => ({ text: `${instanceId}: ${unreachable}`, member: instanceId }));
+  return reasons.length === 0 ? [] : [{ ...joinFindings(reasons), heading: 'instance-not-reachable' }];
 }
 
 function ofInstance({ instanceId: member, lifecycleState, agent }: InstanceFacts): Symptom[] {

@@ -76,9 +76,13 @@ function describeStopped(stopped: Instances, consequence: string): Finding {
 }
 
 function describeSilent(silent: Instances): Finding {
+  const starts = listStarts('then start', silent).map((way) => ({
+    ...way,
+    remark: 'EC2 refuses that until the state is stopped',
+  }));
   return {
     text: `no agent answers on ${joinIds(silent)}, and Auto Scaling keeps the data volumes. If clients fail too, and the instances are not booting, stop and start them, which moves them to other hosts`,
-    ways: [...listEc2Ways('stop', silent, 'stop-instances', '--force'), ...listStarts('then start', silent)],
+    ways: [...listEc2Ways('stop', silent, 'stop-instances', '--force'), ...starts],
   };
 }
 

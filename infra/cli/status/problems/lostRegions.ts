@@ -7,6 +7,7 @@ import {
   chooseRemainder,
   describeSilence,
   listWaysOfSilence,
+  listWaysWithoutWaiting,
 } from '../../../../tasks/advice/decide/waysWithoutRegion.ts';
 import { assessCluster } from '../../../../tasks/cluster/decide/clusterPicture.ts';
 import { listCounts, sumMembers } from '../../../../tasks/cluster/decide/memberCounts.ts';
@@ -49,7 +50,7 @@ function describeSilentRegion(
   const ways = listWaysOfSilence(facts, silence);
   if (lock?.holder === undefined) return { sentences, ways };
   // The problem of a halt has its own ways out.
-  const canGiveUp = ways.length > 1;
+  const canGiveUp = listWaysWithoutWaiting(facts, silence).length > 0;
   const advice = canGiveUp && holderEnded ? [`To give it up, first end the halted ${lock.purpose}`] : [];
   const stop =
     canGiveUp && !holderEnded ? [toStopHolder(`stop ${lock.purpose} before you give the region up`, lock)] : [];

@@ -83,7 +83,7 @@ function describeUnhealthy(agent: Description | null): string {
 function findWaitingRestart({ lock, instances, drained }: WaitFacts): OperationWait | null {
   // The reason of the waiting step would name that other member.
   if (drained !== undefined && isOutsideStep(lock, drained)) {
-    if (!lock.step?.position.startsWith('member')) return null;
+    if (lock.step?.unit !== 'member') return null;
     const { instanceId } = lock.step;
     return { instanceId, text: `an earlier step to end, before that of ${instanceId}`, isBlocked: false };
   }

@@ -85,7 +85,7 @@ function describeStep(view: MembersView, step: OperationStep): Answer {
   }
   if (change !== undefined) return changing(instance, `It ${change}, in ${position}.`, step.instanceId);
   // In a replacement, another follower leaves in place of the chosen one if that keeps the zones balanced.
-  const leaving = position.startsWith('instance') ? view.upkeep.leaving?.[0] : undefined;
+  const leaving = step.unit === 'instance' ? view.upkeep.leaving?.[0] : undefined;
   return changingInstances(view, [leaving ?? step.instanceId], `It is ${position}.${describeNext(step)}`);
 }
 

@@ -360,7 +360,7 @@ test.each<[string, Parameters<typeof raised>, string]>([
   [
     'stay without etcdutl',
     [to, { hasEtcdutl: false }],
-    `${runs} 662 s, put, install 3.5.36, reported: the archive of etcd 3.5.36 does not contain etcdutl`,
+    `${runs} 662 s, put, install 3.5.36, reported: the tarball of etcd 3.5.36 does not contain etcdutl`,
   ],
 ])('the revisions %s', async (_, given, expected) => expect(await raised(...given)).toBe(expected));
 

@@ -287,7 +287,11 @@ describe('the agent of the member that differs', () => {
 
   test.each<[string, () => void, RegExp]>([
     ['an operation holds the lock', () => (world.lockHolder = 'arn:up'), /arn:up holds the lock/],
-    ['another was replaced today', () => (world.claimedBy = 'x'), /i-x was at 2026-01-01T00:00:00Z; terminate i-c/],
+    [
+      'another was replaced today',
+      () => (world.claimedBy = 'x'),
+      /i-x was replaced at 2026-01-01T00:00:00Z.* terminate i-c/,
+    ],
     ['the last comparison did not confirm it', () => (world.result = same), /did not confirm/],
     ['it is the leader', () => (world.leaderId = 'c'), /it leads, and transfers the leadership first/],
     ['its data cannot be uploaded', () => (world.uploadFails = true), /S3 does not answer/],
@@ -302,7 +306,7 @@ describe('the agent of the member that differs', () => {
     world.claimedBy = 'x';
     const round = createReplacement(options(), compare);
     for (const _ of [1, 2, 3]) await round('c');
-    expect([world.comparisons.length, texts()]).toEqual([1, [expect.stringContaining('i-x was at')]]);
+    expect([world.comparisons.length, texts()]).toEqual([1, [expect.stringContaining('i-x was replaced at')]]);
   });
 
   test('resumes after a crash: its claim is still valid, and it repeats the upload', async () => {

@@ -96,7 +96,8 @@ test.each([
 
 test('a full volume is reported with the copy that the agent keeps', async () => {
   const { round, copies, texts, done } = volume(huge);
-  const full = 'the data volume of a is nearly full: etcd needs 1073742080 MiB free there; enlarge the volume';
+  const full =
+    'the data volume of a is nearly full: etcd needs 1073742080 MiB free there; enlarge the volume and its file system, and raise dataVolumeGiB for new instances';
   await round();
   expect([texts(), done]).toEqual([[full], []]);
   copies.kept.mockReturnValue({ path: '/copy', bytes: 1 });

@@ -80,7 +80,7 @@ const upgrading: StatusFacts['lock'] = {
   holder: 'arn',
   purpose: 'RollingUpgrade',
   instances: healthy.group.instances.map(({ instanceId }) => instanceId),
-  step: { position: 'member 2 of 3', instanceId: 'i-00000003' },
+  step: { position: 'member 2 of 3', unit: 'member' as const, instanceId: 'i-00000003' },
 };
 
 test.each([

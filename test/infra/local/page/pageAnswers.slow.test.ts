@@ -13,7 +13,7 @@ import { button, expectAnswers } from './questions.ts';
 import { inOrder, machineCalled, member } from './rehearsal.ts';
 
 const [, second, third] = [1, 2, 3].map((number) => member(number).instanceId) as [string, string, string];
-const step = { position: 'member 2 of 3', instanceId: second, next: third };
+const step = { position: 'member 2 of 3', unit: 'member' as const, instanceId: second, next: third };
 const atSecond = new RegExp(`(?=.*member 2 of 3).*${second}.*Next after it: ${third}`);
 
 const atRisk: Problem = { text: 'if another member fails, the quorum is lost', heading: 'quorum-at-risk' };

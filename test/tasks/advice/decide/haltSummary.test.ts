@@ -8,7 +8,7 @@ import { getMachineName } from '../../../../tasks/executions/decide/executionNam
 import { listWaysOut } from '../../../../tasks/halts/decide/chooseWays.ts';
 import { partly } from '../../../partly.ts';
 
-const step = { position: 'member 2 of 3', instanceId: 'i-c8f6' };
+const step = { position: 'member 2 of 3', unit: 'member' as const, instanceId: 'i-c8f6' };
 const arnOf = (machine: string, name = 'tonight') => `arn:aws:states:r:1:execution:etcd-main-${machine}:${name}`;
 
 function summarize(

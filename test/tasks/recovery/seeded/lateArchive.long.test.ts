@@ -4,8 +4,8 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { expect, jest, test } from '@jest/globals';
+import { getWays } from '#model/reports/faults.ts';
 import { getObject } from '../../../../tasks/aws/objects.ts';
-import { getWays } from '../../../../tasks/recovery/decide/refusalWays.ts';
 import { readKeys } from '../../../../tasks/recovery/keys/keys.ts';
 import { currentReleases } from '../../../etcdVersions.ts';
 import { fakeOnly } from '../../../fakes/time.ts';

@@ -234,7 +234,7 @@ const cases: readonly (readonly [string, Partial<StatusFacts>, Readonly<Record<s
   [
     'no reachable agent',
     { ...group({ instances: [1, 2, 3].map(unreachable) }), dns: dnsUnknown },
-    { 'instance-not-reachable': /^i-00000001: Systems Manager does not answer.*: i-00000002, i-00000003$/ },
+    { 'instance-not-reachable': /^i-00000001: Systems Manager does not answer.*; i-00000002: .*; i-00000003: / },
   ],
   [
     'a region that does not respond',

@@ -96,7 +96,12 @@ test.each([
   ['RollingUpgrade', open, /i-3 was lost.*waits until all members are healthy voters.*upgrade --stop/],
   ['MigrateToTls', {}, /i-3 was lost.*"abandon"/],
 ])('the status says what a running %s does about a lost instance', (purpose, fields, text) => {
-  const lock = partly<LockRecord>({ purpose, instances: ['i-1', 'i-2', 'i-3'], ...fields });
+  const lock = partly<LockRecord>({
+    holder: `arn:aws:states:r:1:execution:etcd-${purpose}:one`,
+    purpose,
+    instances: ['i-1', 'i-2', 'i-3'],
+    ...fields,
+  });
   expect(warnOfLoss({ ...healthy, lock, group: groupAt('3.5.0') }).map(formatFinding)[0]).toMatch(text);
 });
 

@@ -36,7 +36,7 @@ test('with all instances stopped, the first lines have the command, everywhere',
   const expected =
     /^.*stopped.*kept(.*\n){0,3}.*start-instances --instance-ids i-00000001 i-00000002 i-00000003 --region/;
   expect(statusText(facts, problemsOf(facts))).toMatch(expected);
-  expect(statusOutcome(facts, problemsOf(facts), String).details?.join('\n')).toMatch(expected);
+  expect(statusOutcome(facts, problemsOf(facts), (...words) => words.join(' ')).details?.join('\n')).toMatch(expected);
   expect([showOnPage(facts).health.verdict, readProblemOnPage(facts)]).toEqual([
     'down',
     expect.stringMatching(expected),

@@ -17,7 +17,7 @@ const joining = reporting(4, { ...starting, phase: 'joining', reason: 'it catche
 /** The operation is at the third member. */
 function findWait(changed: readonly InstanceFacts[], lock: object = {}, drained?: string) {
   const byId = new Map([...healthy.group.instances, ...changed].map((one) => [one.instanceId, one]));
-  const step = { position: 'member 3 of 3', instanceId: id(3) };
+  const step = { position: 'member 3 of 3', unit: 'member' as const, instanceId: id(3) };
   return findOperationWait({
     lock: { purpose: 'RollingUpgrade', step, ...lock },
     instances: [...byId.values()],
