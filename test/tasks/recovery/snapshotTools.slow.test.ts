@@ -164,7 +164,10 @@ describe('a snapshot without keys', () => {
     const etcd = await runningEtcd(version, newFolder(), ownAddress(2), ['--enable-v2=true']);
     await exchange({ method: 'PUT', url: `http://${etcd.address}:2379/v2/keys/old?value=1`, timeoutMs: 60_000 });
     const file = await snapshotOf(etcd).finally(etcd.kill);
-    await expect(imported(file)).rejects.toMatchObject(asEmpty);
+    await expect(imported(file)).rejects.toMatchObject({
+      ...refusal(/empty.*v2 API.*only by an adoption/),
+      facts: { ways: [{ input: { ignore: ['empty'] } }] },
+    });
     const { data } = await imported(file, usual, { ignore: ['empty'] });
     expect(data.warnings).toEqual([expect.stringContaining('no keys')]);
     const started = await startedWith(convertCopyToStoredData(data));
@@ -180,7 +183,7 @@ describe('a snapshot without keys', () => {
       return run('planRecovery', { execution, request });
     }
     await expect(plan({})).rejects.toMatchObject(asEmpty);
-    await expect(plan({ ignore: ['space'] })).rejects.toThrow('"ignore": ["space", "empty"]');
+    await expect(plan({ ignore: ['space'] })).rejects.toThrow('"ignore": ["space","empty"]');
     expect(await plan({ ignore: ['empty'] })).toMatchObject({
       warnings: expect.arrayContaining([expect.stringContaining('no keys')]),
     });
