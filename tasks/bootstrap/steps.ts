@@ -9,8 +9,7 @@ import { clonesPrefix } from '#model/rules/recovery.ts';
 import { firstWithUsers } from '#model/users/declaredUsers.ts';
 import { isOlderMinor } from '#model/versions/versions.ts';
 import { environment } from '../aws/environment.ts';
-import type { GroupInstance } from '../aws/group.ts';
-import { readGroups } from '../aws/group.ts';
+import { type GroupInstance, readGroups } from '../aws/group.ts';
 import { privateAddresses } from '../aws/instances.ts';
 import {
   audit,

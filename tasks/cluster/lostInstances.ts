@@ -2,8 +2,7 @@
 
 import { Fault } from '#model/reports/faults.ts';
 import { fallBackTo } from '../../agent/host/errors.ts';
-import type { GroupState } from '../aws/group.ts';
-import { readGroups } from '../aws/group.ts';
+import { type GroupState, readGroups } from '../aws/group.ts';
 import { listInstances } from '../aws/instances.ts';
 import { readItem } from '../aws/record.ts';
 import { withInstances } from '../lock/decide/lockRules.ts';

@@ -7,8 +7,7 @@ import { longestSilenceSeconds } from '#model/rules/deadlines.ts';
 import { holdsLock, isEstablishedRegion } from '#model/rules/lockRules.ts';
 import { fallBackTo } from '../../agent/host/errors.ts';
 import { buildWait } from '../advice/decide/wayOut.ts';
-import type { GroupState } from '../aws/group.ts';
-import { readGroups } from '../aws/group.ts';
+import { type GroupState, readGroups } from '../aws/group.ts';
 import { audit, readItem } from '../aws/record.ts';
 import { homeRegion } from '../aws/regions.ts';
 import {

@@ -2,8 +2,7 @@
 
 import type { LockRecord } from '#model/record/record.ts';
 import { Fault, type FaultName } from '#model/reports/faults.ts';
-import type { WayOut } from '#model/reports/wayOut.ts';
-import { toStart } from '#model/reports/wayOut.ts';
+import { toStart, type WayOut } from '#model/reports/wayOut.ts';
 import { buildResumeInput, buildWait, type HaltFacts, omitFields } from '../advice/decide/wayOut.ts';
 import { describeSilence } from '../advice/decide/waysWithoutRegion.ts';
 import { readTrustedGenerations } from '../aws/authorityRecord.ts';

@@ -10,8 +10,7 @@ import {
   warnOfSlowAlarms,
 } from '../cluster/decide/alarmStates.ts';
 import { readAlarmStates } from '../cluster/readAlarmStates.ts';
-import type { MaintenanceFacts } from './decide/facts.ts';
-import { warnOfWaitingPatch } from './decide/facts.ts';
+import { type MaintenanceFacts, warnOfWaitingPatch } from './decide/facts.ts';
 import type { Job } from './tasks.ts';
 
 export interface PatchChecks {

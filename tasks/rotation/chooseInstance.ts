@@ -1,8 +1,7 @@
 import type { RotationRecord } from '#model/record/rotationRecord.ts';
 import { Fault } from '#model/reports/faults.ts';
 import { joinFindings, type Wording } from '#model/reports/findings.ts';
-import type { GroupState } from '../aws/group.ts';
-import { suspendProcesses } from '../aws/group.ts';
+import { type GroupState, suspendProcesses } from '../aws/group.ts';
 import { whyMembersAreMissing } from '../cluster/decide/fullStrength.ts';
 import { stayingIds } from '../cluster/decide/groupInstances.ts';
 import { healthProblems, type MemberReport } from '../cluster/decide/memberReports.ts';

@@ -5,8 +5,7 @@ import { EC2Client, StartInstancesCommand, StopInstancesCommand } from '@aws-sdk
 import { isKept } from '#model/rules/deadHosts.ts';
 import { terminationHook } from '../../../agent/protocol.ts';
 import { readGroups } from '../../../tasks/aws/group.ts';
-import type { ClusterInstance } from '../../../tasks/aws/instances.ts';
-import { clusterInstances } from '../../../tasks/aws/instances.ts';
+import { type ClusterInstance, clusterInstances } from '../../../tasks/aws/instances.ts';
 import { patient } from './account.ts';
 import { awaitHealthy, type Cluster } from './cluster.ts';
 import { expectIntact, expectKeys, newKeys, writeKeys } from './keys.ts';

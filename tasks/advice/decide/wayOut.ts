@@ -5,8 +5,7 @@ import type { AdoptionPhase } from '#model/record/adoption.ts';
 import type { DormantRecord } from '#model/record/dormant.ts';
 import type { LockRecord, RegionChangeRecord, TransportRecord, UpgradeRecord } from '#model/record/record.ts';
 import type { RecoveringRecord } from '#model/record/recoveryRecord.ts';
-import type { WayOut } from '#model/reports/wayOut.ts';
-import { ownProgram } from '#model/reports/wayOut.ts';
+import { ownProgram, type WayOut } from '#model/reports/wayOut.ts';
 import type { SeenCluster } from '../../cluster/decide/clusterPicture.ts';
 import type { MemberReport } from '../../cluster/decide/memberReports.ts';
 

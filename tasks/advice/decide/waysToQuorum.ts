@@ -2,8 +2,7 @@
 
 import { blocksJoining } from '#model/record/adoption.ts';
 import { findUncheckedData, isDormant } from '#model/record/dormant.ts';
-import type { WayOut } from '#model/reports/wayOut.ts';
-import { ownProgram } from '#model/reports/wayOut.ts';
+import { ownProgram, type WayOut } from '#model/reports/wayOut.ts';
 import { isRunning, mayAdviseRecovery } from '#model/rules/assessment.ts';
 import { regionOfZone } from '#model/rules/regions.ts';
 import {

@@ -1,8 +1,7 @@
 /** Finds the instances and members that may have data of the cluster. */
 
 import { readGroups } from '../../aws/group.ts';
-import type { ClusterInstance } from '../../aws/instances.ts';
-import { clusterInstances } from '../../aws/instances.ts';
+import { type ClusterInstance, clusterInstances } from '../../aws/instances.ts';
 import { readItem } from '../../aws/record.ts';
 import type { MemberReport } from '../../cluster/decide/memberReports.ts';
 import { describeRunning, retryTransientProblems } from '../../cluster/queryAgents.ts';

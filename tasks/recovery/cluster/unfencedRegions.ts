@@ -1,8 +1,7 @@
 /** The checks of a recovery for the regions in which it can neither stop the members nor prove that they are gone. */
 
 import { Fault } from '#model/reports/faults.ts';
-import type { Finding } from '#model/reports/findings.ts';
-import { joinFindings, toFinding } from '#model/reports/findings.ts';
+import { type Finding, joinFindings, toFinding } from '#model/reports/findings.ts';
 import { toAmend } from '#model/reports/wayOut.ts';
 import { describePossibleQuorum } from '../../advice/decide/waysWithoutRegion.ts';
 import { readGroup } from '../../aws/group.ts';

@@ -3,8 +3,7 @@
 import { hasSeparateHttpPort } from '#model/process/flags.ts';
 import type { ClusterSettings } from '#model/record/clusterSettings.ts';
 import { summarizeNames } from '#model/reports/shortTexts.ts';
-import type { WayOut } from '#model/reports/wayOut.ts';
-import { ownProgram, toRun } from '#model/reports/wayOut.ts';
+import { ownProgram, toRun, type WayOut } from '#model/reports/wayOut.ts';
 import type { CertifiedClient } from '#model/security/clientCertificates.ts';
 import { whyRevocationIsIgnored } from '#model/security/revocations.ts';
 import { listUsers } from '#model/users/authEntries.ts';
@@ -18,8 +17,7 @@ import { isOwnUser } from '#model/users/undoChanges.ts';
 import { administrators, marks } from '#model/users/userChanges.ts';
 import type { Outlook } from './clientEffects.ts';
 import type { SnapshotFacts } from './snapshotRules.ts';
-import type { Step } from './steps.ts';
-import { ofKind } from './steps.ts';
+import { ofKind, type Step } from './steps.ts';
 
 export interface RecordedAuth extends Pick<AuthRequirementFacts, 'bootstrap' | 'transport'> {
   readonly settings: Pick<ClusterSettings, 'auth' | 'users' | 'flags'> | null;

@@ -4,12 +4,10 @@ import { calculateShortestKeptTtl, type RevokedLeases } from '#model/data/leases
 import type { DataSize } from '#model/data/volumeSpace.ts';
 import type { StoredData } from '#model/record/dormant.ts';
 import type { RestorePoint, StoredMemberData } from '#model/record/recoveryRecord.ts';
-import type { WayOut } from '#model/reports/wayOut.ts';
-import { toAmend } from '#model/reports/wayOut.ts';
+import { toAmend, type WayOut } from '#model/reports/wayOut.ts';
 import { getMinorFacts } from '#model/versions/minors.ts';
 import type { ArchivedState } from './archivedState.ts';
-import type { Step } from './steps.ts';
-import { ofKind } from './steps.ts';
+import { ofKind, type Step } from './steps.ts';
 
 /**
  * Returns which leases to revoke in a state of the archive, also in its newest one. The age of a state counts from the

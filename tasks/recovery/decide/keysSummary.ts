@@ -1,7 +1,6 @@
 /** Judges the result of RestoreKeys, for its own output, the command and the local page. Pure. */
 
-import type { WayOut } from '#model/reports/wayOut.ts';
-import { ownProgram, toAmend, toRun } from '#model/reports/wayOut.ts';
+import { ownProgram, toAmend, toRun, type WayOut } from '#model/reports/wayOut.ts';
 import type { PutKeys } from '../../../agent/protocol/recovery.ts';
 import type { KeysResult, SummarizedKeys } from '../tasks.ts';
 

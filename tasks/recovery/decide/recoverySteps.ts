@@ -1,15 +1,13 @@
 /** Describes what a recovery does, and what it restores. Pure. */
 
 import { joinFindings } from '#model/reports/findings.ts';
-import type { WayOut } from '#model/reports/wayOut.ts';
-import { ownProgram, toRun } from '#model/reports/wayOut.ts';
+import { ownProgram, toRun, type WayOut } from '#model/reports/wayOut.ts';
 import { getLastArchivedIndex } from './archivedState.ts';
 import { describeLoss, describeUnconfirmedLoss, describeUnknownTime, isUnconfirmed } from './loss.ts';
 import { describeRestorePoint, listObstacles, listOldMembers, type RecoveryFacts } from './recoveryPlan.ts';
 import { describeMayServe } from './serving.ts';
 import { findSnapshotUrl } from './snapshotRules.ts';
-import type { Step } from './steps.ts';
-import { ofKind } from './steps.ts';
+import { ofKind, type Step } from './steps.ts';
 import { rpoSeconds } from './unrecordedQuorum.ts';
 
 /** Returns the steps of the plan, one sentence for each. */

@@ -1,10 +1,8 @@
 /** Decides what each doubt about the history means for an undo of deletions. Pure; times are epoch milliseconds. */
 import { exactMs } from '#model/data/timeline.ts';
 import type { ArchivedBackupKey, ArchiveRecord } from '#model/formats/archive.ts';
-import type { Finding } from '#model/reports/findings.ts';
-import { joinFindings } from '#model/reports/findings.ts';
-import type { WayOut } from '#model/reports/wayOut.ts';
-import { toAmend } from '#model/reports/wayOut.ts';
+import { type Finding, joinFindings } from '#model/reports/findings.ts';
+import { toAmend, type WayOut } from '#model/reports/wayOut.ts';
 import type { Doubt } from '../decide/doubtfulData.ts';
 import { toRestoreEarlier } from '../decide/refusalWays.ts';
 import type { ForEachDoubt, Note, Period } from '../history/log.ts';

@@ -1,9 +1,7 @@
 /** The task that plans a recovery. It stops no member, and its result is the output of a dry run. */
 import type { ArchiveRefusal, Damage } from '#model/record/recoveryRecord.ts';
-import type { Finding } from '#model/reports/findings.ts';
-import { toFinding } from '#model/reports/findings.ts';
-import type { WayOut } from '#model/reports/wayOut.ts';
-import { toAmend } from '#model/reports/wayOut.ts';
+import { type Finding, toFinding } from '#model/reports/findings.ts';
+import { toAmend, type WayOut } from '#model/reports/wayOut.ts';
 import { chooseRaisingRelease } from '../../../agent/restore/raiseRevisions.ts';
 import { environment } from '../../aws/environment.ts';
 import type { Handler } from '../../operations.ts';

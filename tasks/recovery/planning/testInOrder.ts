@@ -1,8 +1,7 @@
 /** Tests the data that a recovery can use, in the order in which the recovery tries it. */
 import type { StoredMemberData } from '#model/record/recoveryRecord.ts';
 import { Fault, getWays } from '#model/reports/faults.ts';
-import type { Finding } from '#model/reports/findings.ts';
-import { joinFindings } from '#model/reports/findings.ts';
+import { type Finding, joinFindings } from '#model/reports/findings.ts';
 import { describeError } from '../../../agent/host/errors.ts';
 import { DamagedObject } from '../archive/damage.ts';
 import { rankCopies } from '../decide/recoveryPlan.ts';

@@ -1,5 +1,4 @@
-import type { Finding, Wording } from '#model/reports/findings.ts';
-import { toFinding } from '#model/reports/findings.ts';
+import { type Finding, toFinding, type Wording } from '#model/reports/findings.ts';
 
 /** The snapshot file itself is at fault, so another attempt does not help. The message has the cause and the next step. */
 export class UnusableFile extends Error {

@@ -3,8 +3,7 @@ import { type ArchiveRecord, type Checkpoint, parseBackupKey } from '#model/form
 import { isDormant } from '#model/record/dormant.ts';
 import type { Damage } from '#model/record/recoveryRecord.ts';
 import { Fault, getWays } from '#model/reports/faults.ts';
-import type { Wording } from '#model/reports/findings.ts';
-import { joinFindings } from '#model/reports/findings.ts';
+import { joinFindings, type Wording } from '#model/reports/findings.ts';
 import { toStart } from '#model/reports/wayOut.ts';
 import { stepTimeoutMs } from '#model/rules/deadlines.ts';
 import { createEtcdClient } from '../../../agent/clients/etcd/etcdClient.ts';

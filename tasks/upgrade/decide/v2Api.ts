@@ -2,8 +2,7 @@
 
 import type { UpgradeRecord } from '#model/record/record.ts';
 import type { Wording } from '#model/reports/findings.ts';
-import type { WayOut } from '#model/reports/wayOut.ts';
-import { toAmend } from '#model/reports/wayOut.ts';
+import { toAmend, type WayOut } from '#model/reports/wayOut.ts';
 import { panicsOnV2Requests } from '#model/versions/hops.ts';
 import { needsV2Flag, servesV2Api } from '#model/versions/minors.ts';
 import { isSupported } from '#model/versions/versions.ts';

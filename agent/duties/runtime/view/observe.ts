@@ -3,8 +3,7 @@
 import { isTimeout } from '#model/reports/latency.ts';
 import { parseQuotaBytes } from '#model/reports/metrics.ts';
 import { getReasonCode, type ReasonCode } from '#model/reports/reasons.ts';
-import type { HealthExpectation, ObservedStatus } from '#model/rules/health.ts';
-import { judgeHealth } from '#model/rules/health.ts';
+import { type HealthExpectation, judgeHealth, type ObservedStatus } from '#model/rules/health.ts';
 import { getMinorFacts } from '#model/versions/minors.ts';
 import { isSupported } from '#model/versions/versions.ts';
 import type { Identity } from '../../../clients/aws/identity.ts';

@@ -1,9 +1,10 @@
 /** Words what the assessment says about a quorum that is at risk, unknown or lost. Pure. */
 
 import type { Problem } from '#model/reports/problems.ts';
-import { ownProgram, toRun, type WayOut } from '#model/reports/wayOut.ts';
+import type { WayOut } from '#model/reports/wayOut.ts';
 import { type Assessment, isRunning, isUnseen, isWorking } from '#model/rules/assessment.ts';
 import { quorum } from '#model/rules/membership.ts';
+import { buildRegionCheck } from '../../../../tasks/advice/decide/wayOut.ts';
 import type { GroupFacts, StatusFacts } from '../facts.ts';
 import { ofAllLost } from './allLost.ts';
 import { ofBlindAgents } from './blindness.ts';
@@ -12,7 +13,7 @@ import { ofDamagedMajority, slowCluster } from './sickMembers.ts';
 /** Returns no way for a cluster in one region. */
 export function listWaysToOtherRegions({ regions = [] }: StatusFacts): readonly WayOut[] {
   const others = regions === 'unknown' ? ['OTHER_REGION'] : regions.slice(1).map(({ region }) => region);
-  return others.map((one) => toRun(`see whether the members in ${one} serve`, ownProgram, 'status', '--region', one));
+  return others.map(buildRegionCheck);
 }
 
 function describeUnseenVoters(facts: StatusFacts): Problem {
