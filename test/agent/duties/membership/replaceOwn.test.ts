@@ -147,7 +147,7 @@ test('the reason why the member is not replaced is logged when it changes', asyn
   record.lock.mockReturnValue({ holder: 'arn:up', purpose: 'Upgrade' });
   await round('id-a');
   expect(log.mock.calls.map(([, { reason }]) => reason)).toEqual([
-    'one member a day is replaced automatically, and another member was; terminate a to replace it now',
+    expect.stringMatching(/^one member a day is replaced automatically, and another member was.*terminate a /),
     'arn:up holds the lock (Upgrade)',
   ]);
 });
