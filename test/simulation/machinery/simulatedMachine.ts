@@ -151,15 +151,11 @@ function narrateTask(
   watch.say(machine, `"${state}"${member ? ` for ${member}` : ''}: ${what}`);
 }
 
-const metricsOfFindings = ['DeadMembers', 'LateNewMembers', 'TooFewMembers', 'SurplusMembers'];
-
 function narrate(watch: Watch, who: string, line: string): void {
   if (!line.startsWith('{')) return;
   const { time, level, event, execution, state, member, outcome, ...fields } = JSON.parse(line);
   if (execution) return narrateTask(watch, { execution, state }, member, outcome);
-  if (event === 'metrics')
-    for (const name of metricsOfFindings) fields[name] > 0 && watch.count(`metric ${name} ${fields[name]}`);
-  else if (event !== undefined) watch.say(who, event, fields);
+  if (event !== undefined && event !== 'metrics') watch.say(who, event, fields);
 }
 
 let releases: string | undefined;

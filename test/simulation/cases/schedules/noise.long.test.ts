@@ -2,6 +2,7 @@
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from '@jest/globals';
+import { knownMember } from '../../../agent/model/members.ts';
 import { newFolder } from '../../../folders.ts';
 import { steadySeed } from '../../machinery/random.ts';
 import type { Outcome } from '../../machinery/watch.ts';
@@ -13,15 +14,16 @@ import { parseTrace } from './traceEvents.ts';
 
 const run = createWorker(tmpdir());
 let runWithNoise: typeof run;
+let copy: string;
 
 beforeAll(async () => {
-  const copy = newFolder();
+  copy = newFolder();
   expect(copyWithNoise(copy)).toBeGreaterThan(100);
   runWithNoise = (await import(join(copy, 'test/simulation/machinery/worker.ts'))).createWorker(tmpdir());
 });
 
-/** Returns the tasks that ran, what the operator has started, the ways out, and the values that count members. */
-function listDecisions({ violations, trace, ways = [], counts }: Outcome) {
+/** Returns the tasks that ran, what the operator has started, and the ways out. */
+function listDecisions({ violations, trace, ways = [] }: Outcome) {
   const events = parseTrace(trace);
   const isStep = (who: string, what: string) =>
     what.endsWith(': called') || (who === 'OPERATOR' && what.startsWith('starts'));
@@ -32,7 +34,6 @@ function listDecisions({ violations, trace, ways = [], counts }: Outcome) {
     ].sort(),
     ends: events.flatMap(({ what }) => /^sees \w+( \w+:)?/.exec(what)?.[0] ?? []),
     ways: [...new Set(ways.map((way) => way.replaceAll(/i-[0-9a-f]{17}|\d{4}-[\d-]+T[\d:.]+Z/g, '*')))].sort(),
-    metrics: [...counts.keys()].filter((name) => name.startsWith('metric ')).sort(),
   };
 }
 
@@ -46,6 +47,17 @@ test.each<[ScenarioName, FaultName, string]>([
   const schedule = { scenario, seed: steadySeed, steps: [{ fault, at }] };
   const [plain, noisy] = await Promise.all([run(schedule, true), runWithNoise(schedule, true)]);
   expect(plain.violations).toEqual([]);
-  if (fault === 'hostDies') expect(listDecisions(plain).metrics).not.toEqual([]);
   expect(listDecisions(noisy)).toEqual(listDecisions(plain));
+});
+
+test('the metrics count each dead member once', async () => {
+  const { decideHousekeeping } = await import(join(copy, 'agent/model/rules/housekeeping.ts'));
+  const { clusterValues } = await import(join(copy, 'agent/model/reports/metrics.ts'));
+  const dead = ['i-b', 'i-c'].map((name) => knownMember(name, { healthy: false, instance: 'gone' }));
+  const members = [knownMember('i-a'), ...dead];
+  const seenForMs = new Map(members.map(({ id }) => [id, 0]));
+  const { findings } = decideHousekeeping({ members, wanted: 3, sinceChangeMs: 0, seenForMs });
+  const unknown = { alarms: null, dns: null, differing: null, archiveBehindMs: null, testedAt: null, lock: null };
+  expect(JSON.stringify(findings)).not.toContain('instance');
+  expect(clusterValues({ ...unknown, members, wanted: 3, versions: [], findings })).toMatchObject({ DeadMembers: 2 });
 });

@@ -8,7 +8,7 @@ import { copyProject } from '../../../mutation/trials.ts';
 type Node = any;
 
 /** An object with a text and one of these fields is a finding. */
-const fieldsOfFindings = ['heading', 'code', 'page', 'ways', 'member'];
+const fieldsOfFindings = ['heading', 'code', 'page', 'ways', 'member', 'kind'];
 
 /** Returns how many places make noise. */
 export function copyWithNoise(copy: string): number {
