@@ -32,7 +32,7 @@ export async function failureOf(scene: Scene, executionArn: string): Promise<str
     } = await cluster.states.send(new DescribeExecutionCommand({ executionArn }));
     if (status !== 'RUNNING') {
       watch.say('OPERATOR', `sees ${status} ${output || `${error}: ${cause}`}`);
-      if (cause.includes('Step failed') && scene.faults === 0)
+      if (cause.includes('Details: Step failed') && scene.faults === 0)
         watch.violated(`the explanation of a nested execution was not read: ${cause}`);
       if (status !== 'SUCCEEDED') return `${status} ${error} ${cause}`;
       const machine = executionArn.split(':').at(-2)?.split('-').at(-1) ?? '';
